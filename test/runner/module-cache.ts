@@ -7,6 +7,8 @@ import { Script } from 'node:vm';
 // compiling the same modules than on their test. So the first one that loads a module leaves both results in the directory MODULE_CACHE,
 // which lasts for one run. Every process still runs each module itself, so tests share no state.
 // Node's own cache holds compiled code, but no paths.
+//
+// Most processes also use only a small part of what they import. So the product's modules, and some of tap's, are loaded at their first use.
 
 interface CachedModule {
   readonly source: string;
@@ -24,6 +26,13 @@ const cachedTrees = [ownCode, `${fs.realpathSync(join(tree, 'node_modules'))}/`]
 /** execa consists of over a hundred ES modules, which cannot be cached. `make unit` and `make test` bundle them as CommonJS. */
 const execaBundle = join(ownCode, 'execa.js');
 const execa = fs.existsSync(execaBundle) ? execaBundle : 'execa';
+
+/** The product's modules only define things, so the order in which they are loaded does not matter. Those of the tests may do more. */
+const productTrees = ['agents/', 'lib/', 'packaging/'].map((folder) => join(ownCode, folder));
+/** tap needs these only to report a failure, or for features that the tests do not use. */
+const rarelyUsedByTap = /^(@tapjs\/(error-serdes|processinfo)|diff|glob|jackspeak|resolve-import\/.*|tap-yaml)$/;
+/** An import as the compiler writes it: the variable, the expression that loads the module, and the module's name. */
+const compiledImport = /^const (\w+) = ((?:__importDefault\()?require\("(.+)"\)\)?);$/gm;
 
 // Tests replace the functions of node:fs, including those with which readFileSync and writeFileSync handle a Buffer.
 const { closeSync, fstatSync, openSync, readFileSync, readSync, renameSync, writeSync } = fs;
@@ -54,10 +63,13 @@ function useCachedCode(): void {
 function useCachedPaths(): void {
   const findWithNode = Module._resolveFilename;
   Module._resolveFilename = (request, parent, isMain, options) => {
-    const paths = modules.get(parent?.filename)?.paths;
-    if (!paths || options?.paths) return findWithNode(request, parent, isMain, options);
-    if (!Object.hasOwn(paths, request)) paths[request] = findWithNode(request, parent, isMain, options);
-    return paths[request];
+    const cached = modules.get(parent?.filename);
+    if (!cached || options?.paths) return findWithNode(request, parent, isMain, options);
+    if (!Object.hasOwn(cached.paths, request)) {
+      cached.paths[request] = findWithNode(request, parent, isMain, options);
+      unsaved.set(parent.filename, cached);
+    }
+    return cached.paths[request];
   };
 }
 
@@ -69,6 +81,7 @@ function requireOf(module: Module) {
     main: process.mainModule,
     // Like a dynamic import, this ignores the mocks of mockRequire.
     later: async (request: string) => Module._load(request === 'execa' ? execa : request, module),
+    atFirstUse: (load: () => object) => new Proxy({}, { get: (_, name) => load()[name] }),
   });
 }
 
@@ -85,8 +98,17 @@ function cachedModule(filename: string): CachedModule {
 
 /** Replaces the dynamic imports of our own code. They would keep it out of the cache, and start Node's slow loader of ES modules. */
 function readSource(filename: string): string {
-  const source = readFileSync(filename, 'utf8');
+  const source = deferImports(filename, readFileSync(filename, 'utf8'));
   return filename.startsWith(ownCode) ? source.replace(/\bimport\((?=')/g, 'require.later(') : source;
+}
+
+/** The variable of such an import first holds a placeholder, which loads the module and puts it in its own place. No line moves. */
+function deferImports(filename: string, source: string): string {
+  const isProduct = productTrees.some((top) => filename.startsWith(top));
+  return source.replace(compiledImport, (line, variable, load, request) => {
+    const canWait = isProduct ? request.startsWith('.') : rarelyUsedByTap.test(request);
+    return canWait ? `let ${variable} = require.atFirstUse(() => (${variable} = ${load}));` : line;
+  });
 }
 
 function compile(filename: string, source: string, cachedData?: Buffer): Script | undefined {

@@ -17,14 +17,30 @@ test('a second process searches for no module that the first has found, and has 
     const searched = [];
     Module._findPath = (...args) => searched.push(args[0]) && findPath(...args);
     try {
-      require('../../lib/pacemaker/cib').childrenOf();
+      require('../../lib/ocf/exit-reasons').idOfReason(Symbol());
     } catch (error) {
-      JSON.stringify({ searched, place: /cib.js:.*/.exec(error.stack)[0] });
+      JSON.stringify({ searched, place: /exit-reasons.js:.*/.exec(error.stack)[0] });
     }`;
   const [uncached, first, second] = ['', cache, cache].map((one) => JSON.parse(output(one, script)));
   t.ok(uncached.searched.length > 1);
   t.strictSame(first, uncached);
-  t.strictSame(second, { searched: ['../../lib/pacemaker/cib'], place: uncached.place });
+  t.strictSame(second, { searched: ['../../lib/ocf/exit-reasons'], place: uncached.place });
+});
+
+test('what a module of the product imports is loaded at its first use, with the mocks of that module', async (t) => {
+  const script = `
+    const isLoaded = () => require.resolve('../../lib/ocf/failure') in require.cache;
+    const { parseXml } = require('../../lib/pacemaker/cib');
+    const before = isLoaded();
+    parseXml('<', 'the test').catch(() => console.log(before, isLoaded()));
+    '';`;
+  t.equal(output(t.testdir(), script), 'false true');
+
+  class Failure extends Error {}
+  const mocks = { '../../lib/ocf/failure': { ...require('../../lib/ocf/failure'), Failure } };
+  const { parseXml } = t.mockRequire('../../lib/pacemaker/cib', mocks);
+  const error = await parseXml('<', 'the test').catch((thrown) => thrown);
+  t.ok(error instanceof Failure);
 });
 
 test('a dynamic import gets the real module, even in a module that was loaded with mocks', async (t) => {
