@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import tap, { type Test } from 'tap';
+import { quotePath } from '../../../../../lib/resources/database/sqlite/snapshot';
 import { tableStores } from '../../../../../lib/resources/database/tables/stores';
 import { compiledProgram } from '../../../support';
 
@@ -70,6 +71,19 @@ const mocks = {
 const { planTables } = tap.mockRequire(`${lib}/commands/backup/tables/plan.js`, mocks);
 const { TableReplacement } = tap.mockRequire(`${lib}/commands/backup/tables/replacement.js`, mocks);
 
+/** Runs statements and dot commands until one fails. */
+function sqlite3(file: string, ...commands: string[]): string {
+  return execFileSync('sqlite3', ['-bail', '-nullvalue', 'NULL', file, ...commands], {
+    encoding: 'latin1',
+    stdio: 'pipe',
+  });
+}
+
+function creationOf(table: string): string {
+  const [columns] = schema[table];
+  return `CREATE TABLE ${table} (${columns.replace(/\w+/g, '"$&" TEXT')}, PRIMARY KEY ("${columns.split(',')[0]}"))`;
+}
+
 /** The real SQLite tables of a management node, and the modules of `restore --tables` with a simulated xCAT and cluster. */
 export function sqlitePair(t: Test) {
   const directory = t.testdir();
@@ -77,22 +91,12 @@ export function sqlitePair(t: Test) {
   mkdirSync(join(tables, 'cert'), { recursive: true });
   mkdirSync(join(directory, '.xcatha'));
   writeFileSync(join(tables, 'cert/ca.pem'), 'our authority');
-  const sql = (table: string, statements: string) =>
-    execFileSync('sqlite3', ['-nullvalue', 'NULL', join(tables, `${table}.sqlite`), statements], {
-      encoding: 'latin1',
-      stdio: 'pipe',
-    });
-  const create = (table: string) => {
-    const [columns] = schema[table];
-    sql(
-      table,
-      `CREATE TABLE ${table} (${columns.replace(/\w+/g, '"$&" TEXT')}, PRIMARY KEY ("${columns.split(',')[0]}"))`,
-    );
-  };
-  for (const [table, [, rows]] of Object.entries(schema)) {
-    create(table);
-    sql(table, `INSERT INTO ${table} VALUES ${rows}`);
-  }
+  const fileOf = (table: string) => join(tables, `${table}.sqlite`);
+  const sql = (table: string, statements: string) => sqlite3(fileOf(table), statements);
+  const open = (table: string) => `.open ${quotePath(fileOf(table))}`;
+  const create = (table: string) => void sql(table, creationOf(table));
+  const fill = (table: string) => [open(table), creationOf(table), `INSERT INTO ${table} VALUES ${schema[table][1]}`];
+  sqlite3(':memory:', ...Object.keys(schema).flatMap(fill));
 
   Object.assign(cluster, { claim: 'first start', create });
   const database = { directory, connection: {} };
@@ -102,7 +106,11 @@ export function sqlitePair(t: Test) {
     directory,
     cluster,
     sql,
-    contents: () => Object.fromEntries(names.map((table) => [table, sql(table, `SELECT * FROM ${table} ORDER BY 1`)])),
+    contents() {
+      const select = (table: string) => [open(table), `SELECT * FROM ${table} ORDER BY 1`, '.print == end'];
+      const rows = sqlite3(':memory:', ...names.flatMap(select)).split('== end\n');
+      return Object.fromEntries(names.map((table, at) => [table, rows[at]]));
+    },
     async backUp(changes = {}) {
       const path = newDirectory();
       await tableStores.sqlite.save(database, path, never);
