@@ -1,5 +1,6 @@
 import type { Test } from 'tap';
 import { Deadline } from '../../lib/ocf/deadline';
+import { replaceMethod } from './replace-method';
 
 export interface FakeClock {
   /** Milliseconds since the clock was installed. */
@@ -21,13 +22,4 @@ export function fakeClock(t: Test): FakeClock {
     }
   });
   return { now: () => now, after: (ms, event) => void events.add({ at: now + ms, event }) };
-}
-
-/** t.capture would record a stack trace for each call, which takes most of the time of a test that polls. */
-function replaceMethod(t: Test, object: object, name: string, method: unknown): void {
-  const original = object[name];
-  object[name] = method;
-  t.teardown(() => {
-    object[name] = original;
-  });
 }

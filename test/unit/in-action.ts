@@ -3,6 +3,7 @@ import type { Test } from 'tap';
 import { trackActions } from '../../lib/host/stall';
 import { Deadline } from '../../lib/ocf/deadline';
 import { noLog } from '../../lib/ocf/log';
+import { replaceMethod } from './replace-method';
 
 /** Runs `work` as a part of an agent's action. */
 export function inAction<T>(
@@ -20,7 +21,7 @@ export function inAction<T>(
 export function skippableUptime(t: Test): (seconds: number) => void {
   let skipped = 0;
   const { readFileSync } = fs;
-  t.capture(fs, 'readFileSync', (path: string, options?: object) =>
+  replaceMethod(t, fs, 'readFileSync', (path: string, options?: object) =>
     path === '/proc/uptime' ? `${parseFloat(readFileSync(path, 'utf8')) + skipped} 0` : readFileSync(path, options),
   );
   return (seconds) => {

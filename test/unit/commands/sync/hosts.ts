@@ -11,6 +11,7 @@ import { findingText } from '../../../../lib/findings/finding';
 import { Fingerprinter } from '../../../../lib/host/files/fingerprint';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { makePair } from '../../../../lib/readiness/comparison/pair';
+import { replaceMethod } from '../../replace-method';
 import { directory, hostPair, read, write } from '../../resources/host-files/pair';
 import { listing } from '../check/reports';
 
@@ -126,7 +127,7 @@ export function syncHosts(t: Test, first: Record<string, string> = {}, second: R
   }
 
   const mock = (path: string, changes: object) => {
-    for (const [name, value] of Object.entries(changes)) t.intercept(require(`${lib}/${path}`), name, { value });
+    for (const [name, value] of Object.entries(changes)) replaceMethod(t, require(`${lib}/${path}`), name, value);
   };
   mock('host/programs/run', {
     run: (program, args, options) => {

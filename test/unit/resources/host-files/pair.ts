@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import type { Test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { globMatcher } from '../../../../lib/readiness/comparison/compared-paths';
+import { replaceMethod } from '../../replace-method';
 
 // Two hosts and their shared directory. The test's private /etc, /opt and so on are those of one host at a time.
 
@@ -64,7 +65,7 @@ export function hostPair(t: Test, files: Record<string, string> = {}) {
 
   const mock = (path: string, changes: object) => {
     const exported = require(`${lib}/${path}`);
-    for (const [name, value] of Object.entries(changes)) t.intercept(exported, name, { value });
+    for (const [name, value] of Object.entries(changes)) replaceMethod(t, exported, name, value);
   };
   const pair = {
     used: [
