@@ -17,12 +17,14 @@ export interface Result {
   readonly lines: readonly string[];
 }
 
+const unitPreloads = ['module-cache', 'exact-patterns', 'private-host', 'uncaught-errors'];
+
 /** Runs one test file. It also fails if it crashes, times out, asserts nothing, or skips a test although it runs as root. */
 export async function runFile(name: string, { tree, node, env, ids }: Account): Promise<Result> {
   const began = performance.now();
   const timeoutSeconds = limitSeconds(name);
   const privateRoot = join(tree, '.tap/hosts', `${process.pid}-${name.replaceAll('/', '-')}`);
-  const modules = isUnit(name) ? ['module-cache', 'exact-patterns', 'private-host'] : ['exact-patterns'];
+  const modules = isUnit(name) ? unitPreloads : ['exact-patterns'];
   const preload = modules.flatMap((module) => ['--require', join(tree, `build/js/test/runner/${module}.js`)]);
   const ofUnit = isUnit(name) && {
     PRIVATE_ROOT: privateRoot,
@@ -37,6 +39,8 @@ export async function runFile(name: string, { tree, node, env, ids }: Account): 
     stdio: ['ignore', 'pipe', 'inherit'],
     env: { ...env, TAP_TIMEOUT: String(timeoutSeconds), ...ofUnit },
     timeout: (timeoutSeconds + 30) * 1000,
+    // A simulated machine replaces process.kill, with which execa would pass SIGTERM on to its own process.
+    killSignal: isUnit(name) ? 'SIGKILL' : 'SIGTERM',
   });
   const [output, [code, signal]] = await Promise.all([text(child.stdout), once(child, 'close')]);
   rmSync(privateRoot, { recursive: true, force: true });
