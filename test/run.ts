@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { natural } from './bench/settings';
@@ -11,6 +11,7 @@ import { profiles } from './lab/profiles';
 import { hasRelease, lastRelease } from './packaging/releases';
 import { isRoot, ownAccount, unprivilegedAccount } from './runner/account';
 import { type Result, runFile, secondsSince } from './runner/file';
+import { memoryDirectory } from './runner/memory';
 import { Progress } from './runner/progress';
 import { findFiles, isUnit, otherDistributions, selectFiles, usesGuests } from './suite';
 
@@ -110,16 +111,13 @@ async function runFiles(
 /** Unit tests run as UNIT_USER, if that is set. A file in which that user had to skip a test then runs again as root. */
 function fileRunner(files: readonly string[], faultRecords: string): (file: string) => Promise<Result> {
   // The disks that many labs start from are prepared once for each run.
-  const own = ownAccount({
-    LAB_DISKS: scratchDirectory(),
-    FAULT_RECORDS: faultRecords,
-    MODULE_CACHE: scratchDirectory(),
-  });
+  const variables = { LAB_DISKS: scratchDirectory(), FAULT_RECORDS: faultRecords, MODULE_CACHE: scratchDirectory() };
+  const own = ownAccount(variables, scratchInMemory());
   const user = process.env.UNIT_USER;
   if (!user || !isRoot || !files.some(isUnit)) return (file) => runFile(file, own);
   log(`== the unit tests run as ${user}`);
   // Root's TMPDIR may be private.
-  const unprivileged = unprivilegedAccount(user, scratchDirectory('/var/tmp'));
+  const unprivileged = unprivilegedAccount(user, scratchDirectory('/var/tmp'), scratchInMemory());
   return async (file) => {
     const result = await runFile(file, isUnit(file) ? unprivileged : own);
     return result.failed === 0 && result.skipped > 0 ? runFile(file, own) : result;
@@ -130,6 +128,15 @@ function fileRunner(files: readonly string[], faultRecords: string): (file: stri
 function scratchDirectory(parent = tmpdir()): string {
   const directory = mkdtempSync(join(parent, 'xcatha-test-'));
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+}
+
+function scratchInMemory(): string | undefined {
+  const parent = memoryDirectory();
+  if (parent === undefined) return undefined;
+  const directory = scratchDirectory(parent);
+  // Some tests run programs as another user.
+  chmodSync(directory, 0o755);
   return directory;
 }
 

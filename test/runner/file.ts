@@ -20,13 +20,15 @@ export interface Result {
 const unitPreloads = ['module-cache', 'exact-patterns', 'private-host', 'uncaught-errors'];
 
 /** Runs one test file. It also fails if it crashes, times out, asserts nothing, or skips a test although it runs as root. */
-export async function runFile(name: string, { tree, node, env, ids }: Account): Promise<Result> {
+export async function runFile(name: string, { tree, memory, node, env, ids }: Account): Promise<Result> {
   const began = performance.now();
   const timeoutSeconds = limitSeconds(name);
-  const privateRoot = join(tree, '.tap/hosts', `${process.pid}-${name.replaceAll('/', '-')}`);
+  const directory = join(memory ?? join(tree, '.tap/hosts'), `${process.pid}-${name.replaceAll('/', '-')}`);
+  const privateRoot = join(directory, 'host');
   const modules = isUnit(name) ? unitPreloads : ['exact-patterns'];
   const preload = modules.flatMap((module) => ['--require', join(tree, `build/js/test/runner/${module}.js`)]);
   const ofUnit = isUnit(name) && {
+    MEMORY_TESTDIRS: join(directory, 'testdirs'),
     PRIVATE_ROOT: privateRoot,
     // Other programs, such as flock, are given paths of the agents' run state too.
     HA_RSCTMP: join(privateRoot, 'run/resource-agents'),
@@ -43,7 +45,7 @@ export async function runFile(name: string, { tree, node, env, ids }: Account): 
     killSignal: isUnit(name) ? 'SIGKILL' : 'SIGTERM',
   });
   const [output, [code, signal]] = await Promise.all([text(child.stdout), once(child, 'close')]);
-  rmSync(privateRoot, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
   const totals = output.match(/^# \{ total: .*/gm)?.at(-1) ?? '';
   const count = (key: string) => Number(new RegExp(`${key}: (\\d+)`).exec(totals)?.[1] ?? 0);
   const passed = count('pass');

@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { outputFileSync } from 'fs-extra';
 import type { Test } from 'tap';
@@ -14,6 +14,7 @@ import { Deadline } from '../../../lib/ocf/deadline';
 import { exitReasonText, runAction } from '../../../lib/ocf/dispatch';
 import type { ParameterTable } from '../../../lib/ocf/parameters';
 import { configReaderMain } from '../../../lib/resources/services/faults/configuration';
+import { memoryTestdir } from '../memory-testdir';
 import { sourceTree } from '../support';
 import { SimulatedTime } from './simulated-time';
 import { Systemd, type Units } from './systemd';
@@ -75,7 +76,7 @@ const unrecordedCommands = [
  * programs, signals, addresses and the clock. All paths are redirected to a test directory, and no real program is started.
  */
 export function machine(t: Test, { files = {}, programs = {}, units = {}, simulatedTime }: MachineOptions): Machine {
-  const root = t.testdir({});
+  const root = memoryTestdir(t);
   const systemd = new Systemd(root, units);
   const changes: string[] = [];
   let refused: (string | undefined)[] = [];
@@ -194,11 +195,11 @@ function systemError(code: string, what: string): Error {
 
 /**
  * Wraps the functions of node:fs so that paths resolve below `root`. Paths in the source tree are not redirected, because modules are
- * loaded from there and `root` is inside it.
+ * loaded from there, and neither are those that already lead to `root` or to another machine's.
  */
 function filesBelow(root: string, isRefused: (change: string) => boolean): Record<string, unknown> {
   const real = { ...fs };
-  const stays = [sourceTree, real.realpathSync(join(sourceTree, 'node_modules'))];
+  const stays = [sourceTree, real.realpathSync(join(sourceTree, 'node_modules')), dirname(root)];
   const at = <T>(path: T): T => {
     const moves = typeof path === 'string' && path.startsWith('/') && !stays.some((top) => path.startsWith(`${top}/`));
     return moves ? (join(root, path) as T) : path;

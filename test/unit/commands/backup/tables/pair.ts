@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import tap, { type Test } from 'tap';
 import { quotePath } from '../../../../../lib/resources/database/sqlite/snapshot';
 import { tableStores } from '../../../../../lib/resources/database/tables/stores';
+import { memoryTestdir } from '../../../memory-testdir';
 import { compiledProgram } from '../../../support';
 
 export const never = new AbortController().signal;
@@ -86,7 +87,7 @@ function creationOf(table: string): string {
 
 /** The real SQLite tables of a management node, and the modules of `restore --tables` with a simulated xCAT and cluster. */
 export function sqlitePair(t: Test) {
-  const directory = t.testdir();
+  const directory = memoryTestdir(t);
   const tables = join(directory, 'etc/xcat');
   mkdirSync(join(tables, 'cert'), { recursive: true });
   mkdirSync(join(directory, '.xcatha'));

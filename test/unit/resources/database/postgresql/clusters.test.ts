@@ -12,13 +12,13 @@ const pgCommon = `
   sub cluster_info { $_[1] eq 'broken' ? () : (port => 5447 - $_[0], pgdata => "/var/lib/postgresql/$_[0]/$_[1]") }
   1;`;
 
-const realPerl = (directory: string, args: readonly string[]) =>
-  execFileSync('perl', ['-I', directory, ...args], { encoding: 'utf8' });
+const realPerl = (root: string, args: readonly string[]) =>
+  execFileSync('perl', ['-I', `${root}/perl`, ...args], { encoding: 'utf8', env: { ...process.env, ROOT: root } });
 
 /** A Debian host whose name service hangs, and with it pg_lsclusters. */
 function debianHost(t: Test, more: Record<string, string> = {}): void {
   const files = { '/usr/bin/pg_ctlcluster': '', '/usr/bin/pg_lsclusters': '', '/perl/PgCommon.pm': pgCommon };
-  const perl = (args: readonly string[]) => realPerl(`${t.testdirName}/perl`, args);
+  const perl = (args: readonly string[]) => realPerl(t.testdirName, args);
   machine(t, { files: { ...files, ...more }, programs: { perl, pg_lsclusters: () => null }, simulatedTime: true });
 }
 
@@ -51,7 +51,7 @@ test('without a port, the shared Debian cluster that ran last is chosen', async 
     (data) => `${data}/global/pg_control`,
   );
   debianHost(t, {
-    '/perl/PgCommon.pm': module.replace('$ENV{ROOT}', t.testdirName),
+    '/perl/PgCommon.pm': module,
     ...Object.fromEntries(controls.map((file) => [file, ''])),
   });
   for (const [at, file] of controls.entries()) utimesSync(file, 1000 + at, 1000 + at);
