@@ -11,7 +11,7 @@ import {
   type Stats,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { localAccounts } from '../../host/accounts';
+import { type Accounts, localAccounts } from '../../host/accounts';
 import { type AclEntries, readAcls } from '../../host/files/acl';
 import { changeStamp, isStampSettled } from '../../host/files/fingerprint';
 import { decodeLossless, onDisk } from '../../host/files/lossless-text';
@@ -46,13 +46,6 @@ export function versionOf(state: FileState | undefined): string {
   return `${contentDigest.slice(0, 16)}.${digestOf([mode, user, group, ...acl].join()).slice(0, 8)}`;
 }
 
-/** Whether an unedited file has an id without a name, as when its user or group has been renumbered on the other host. */
-export function hasLostOwner(own: FileState | undefined, saved: FileState | undefined): boolean {
-  if (!own || !saved || own.content !== saved.content) return false;
-  const isId = (name: string) => /^\d+$/.test(name);
-  return (isId(own.user) && !isId(saved.user)) || (isId(own.group) && !isId(saved.group));
-}
-
 /** What has been read of a file, for as long as it has this stamp. The ACL has ids. */
 interface Reading {
   readonly stamp: string;
@@ -66,7 +59,8 @@ export class LocalFiles {
   private readonly cached = (loadState(runRecords.hostFileReadings) ?? {}) as Record<string, Reading>;
   private readonly found = new Map<string, { readonly stats: Stats; readonly reading: Reading }>();
   private readonly realDirectories = new Map<string, string | undefined>();
-  private readonly names = accountNames();
+  private readonly accounts = localAccounts();
+  private readonly names = accountNames(this.accounts);
   private hasRead = false;
   /** Why a path could not be read. */
   readonly errors = new Map<string, unknown>();
@@ -108,6 +102,17 @@ export class LocalFiles {
       group: group(stats.gid),
       acl: reading.acl?.map(withName).sort(),
     };
+  }
+
+  /** Whether an unedited file has a nameless id in place of an account of this host, as after that account was renumbered. */
+  hasFormerId(path: string, saved: FileState | undefined): boolean {
+    const own = this.state(path);
+    if (!own || own.content !== saved?.content) return false;
+    const { users, groups } = this.accounts;
+    const isId = (name: string) => /^\d+$/.test(name);
+    const isUserLost = isId(own.user) && Object.hasOwn(users, saved.user);
+    const isGroupLost = isId(own.group) && Object.hasOwn(groups, saved.group);
+    return isUserLost || isGroupLost;
   }
 
   /** Whether a file has this MD5 or SHA-256. */
@@ -167,7 +172,7 @@ export class LocalFiles {
 }
 
 /** LDAP and NIS are not asked: they may hang, and their ids are the same on all hosts. */
-function accountNames(): Record<'user' | 'group', (id: number | string) => string> {
+function accountNames({ users, groups }: Accounts): Record<'user' | 'group', (id: number | string) => string> {
   const lookup = (ids: Readonly<Record<string, number>>) => {
     const names = new Map(
       Object.entries(ids)
@@ -176,7 +181,6 @@ function accountNames(): Record<'user' | 'group', (id: number | string) => strin
     );
     return (id: number | string) => names.get(String(id)) ?? String(id);
   };
-  const { users, groups } = localAccounts();
   return { user: lookup(users), group: lookup(groups) };
 }
 

@@ -6,7 +6,7 @@ import { errorText } from '../../ocf/failure';
 import { asWarning } from '../../ocf/log';
 import { type SettledAccounts, settleAccounts, summarizeSaved } from './accounts/settle';
 import { Arrival } from './arrival';
-import { hasLostOwner, LocalFiles, versionOf } from './file-state';
+import { LocalFiles, versionOf } from './file-state';
 import { type HostRecord, readHostRecord, writeHostRecord } from './host-record';
 import { accountFiles, isInXcat, movesAccounts, ownFileReader, withHostFilesLock } from './own-files';
 import {
@@ -135,10 +135,11 @@ class Run {
     if (readError !== undefined) return fileProblem(path, this.store, { error: errorText(readError) });
     const decision = decide(saved, own);
     if (decision === 'same' || decision === 'other-release' || this.choices.keep.includes(path)) return undefined;
-    if (this.choices.take.includes(path) && !saved?.stays && !own.stays) return 'install';
+    const moves = !saved?.stays && !own.stays;
+    if (moves && this.choices.take.includes(path)) return 'install';
     if (earlier?.putBack === own.version && this.request.occasion === 'save') return earlier;
     if (decision === 'install') return 'install';
-    if (decision === 'save' && !own.stays && hasLostOwner(files.state(path), saved?.state)) return 'install';
+    if (moves && decision === 'save' && files.hasFormerId(path, saved?.state)) return 'install';
     return decision === 'save' ? undefined : fileProblem(path, this.store, { decision, own });
   }
 

@@ -321,6 +321,16 @@ test('a file that still has the former id of its owner is installed again, unles
   t.strictSame([keptCopies(file), read(edited)], [['one'], 'of mn2']);
 });
 
+test('a file whose owner this host lacks is no conflict, as the readiness test has said', async (t) => {
+  const pair = hostPair(t, { '/etc/passwd': `carol:x:${process.getuid()}:0::/srv:/bin/sh\n`, [file]: 'one' });
+  pair.used = [{ path: file, use: 'source' }];
+  await pair.activate('mn1');
+  await pair.compare();
+  write(pair.on('mn2') && '/etc/passwd', '');
+  t.strictSame(await pair.settle('start'), []);
+  t.equal(read(file), 'one');
+});
+
 test('a mode that only the passive host has changed moves from then on', async (t) => {
   const pair = await agreedPair(t, { [file]: 'one' });
   fs.chmodSync(pair.on('mn2') && file, 0o400);
