@@ -48,9 +48,13 @@ export function findPull(code: string, shared: readonly string[], inputs: Tracke
   return undefined;
 }
 
-/** A host that is known only when the job runs, such as a script's argument, may be any that the job names. */
+/**
+ * A host that the job works out, as from an argument or a command's output, may be any that it names. A plain variable that it never sets
+ * comes from elsewhere, and is no evidence.
+ */
 function possibleHosts(host: string, code: string): string[] {
-  return /^[$`]/.test(host) ? (code.match(/\w[\w.-]*/g) ?? []) : [host];
+  const isWorkedOut = /^[$`]/.test(host) && !/^\$([a-z_]\w*|\{[a-z_]\w*\})$/i.test(host);
+  return isWorkedOut ? (code.match(/\w[\w.-]*/g) ?? []) : [host];
 }
 
 /** What a word may stand for, given the assignments and loops in the code. `depth` ends a variable that refers to itself. */

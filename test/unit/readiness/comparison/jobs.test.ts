@@ -273,6 +273,7 @@ test('a guarded copy from another server, to the other host, or into another pat
     'rsync -a mirror:/install/ /install/',
     'rsync -a mn2-backup:/install /',
     'sh /root/fetch.sh mirror',
+    'ping -c1 mn2 && . /etc/mirror.conf && rsync -a $MIRROR:/install/ /install/',
     'ping -c1 mn2 && SOURCE=mirror && rsync -a $SOURCE:/install/ /install/',
     'PEER=$(echo mn2) && rsync -a /install/ $PEER:/install/',
     'rsync -a /install mn2:/ >/install/log',
