@@ -100,11 +100,10 @@ export async function readRecordsOrErrors<T extends object>(
     const first = unseal(text, key);
     if (!first) return 'other-key';
     if (first.format !== format) return 'other-release';
-    const length = Math.min(first.pages ?? 0, pageLimit);
-    const pages = await Promise.all(
-      Array.from({ length }, (_, page) => attributeOf(node, pageOf(attribute, page), deadline)),
-    );
-    const { name, record } = (first.pages ? unseal(pages.join(''), key) : first) ?? {};
+    let pages = '';
+    for (let page = 0; page < Math.min(first.pages ?? 0, pageLimit); page++)
+      pages += await attributeOf(node, pageOf(attribute, page), deadline);
+    const { name, record } = (first.pages ? unseal(pages, key) : first) ?? {};
     return name === attribute.name && passesValidation(record, shape) ? record : 'damaged';
   };
   const records = new Map<string, T | ReadError>();
