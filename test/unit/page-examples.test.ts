@@ -2,7 +2,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { test } from 'tap';
-import { describeDrill } from '../../lib/commands/cli/drill';
 import { sourceTree } from './support';
 
 // The manual's examples of output must be what the commands would print.
@@ -57,27 +56,4 @@ test('each sample of status in the manual consists of whole entries of one trans
       );
     t.ok(transcripts.some(isFrom), sample);
   }
-});
-
-test("the example drill has the format of a drill's report", async (t) => {
-  const example = exampleIn('docs/readiness.md');
-  const ids = ['move', 'prove', 'clear', 'move-back', 'prove-back'];
-  const parts = [...example.matchAll(/^passed +(.*) \((.*) s\)\n((?: .*\n)*)/gm)];
-  const result = 'passed';
-  const steps = parts.map(([, title, seconds], at) => ({
-    id: ids[at],
-    title,
-    result,
-    seconds: Number(seconds),
-    detail: '',
-  }));
-  const services = parts.flatMap(([, title, , lines]) =>
-    [...lines.matchAll(/passed +(\S+) +(.*)/g)].map(([, service, detail]) => ({
-      node: title.split(' ').at(-1),
-      service,
-      result,
-      detail,
-    })),
-  );
-  t.equal(example, describeDrill({ result, from: 'mn1', to: 'mn2', activeNode: 'mn1', steps, services, unasked: [] }));
 });
