@@ -153,6 +153,8 @@ test('a move during the copy ends the change, and frees the new disk', async (t)
 
 test("the guide's command moves the pair to the new disk, with what was written meanwhile", async (t) => {
   await sh(mn1, `chmod 751 ${directory}; echo old >/install/edited; touch -d @0 /install/edited; touch /install/gone`);
+  // The node's record then has other accounts than the host, which must not refuse the change.
+  await sh(mn1, 'useradd erin');
   const [command] = commandsOf('change.md', 'Another disk');
   const { result } = await pausedChange(mn1, directory, command.split(' '));
   await site.defineComputeNode(mn1, 'cn3', 13);

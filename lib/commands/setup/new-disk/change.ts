@@ -62,7 +62,9 @@ export async function prepareDiskChange(
     const { device, fstype, mountOptions, ...rest } = options;
     const others = await prepare(rest);
     if ('perform' in others) throw otherChangesRefusal([others]);
-    if (hasWork(others.checked)) throw otherChangesRefusal(others.checked);
+    // The node's record is outdated after every new account or version, and the change does not depend on that.
+    const pending = others.checked.filter(({ step }) => step.id !== 'join');
+    if (hasWork(pending)) throw otherChangesRefusal(pending);
     return stepOf(await examineNewDisk(others.context, old, wanted), awaitRequests);
   } catch (error) {
     throw errorToRefusal(error);
