@@ -32,6 +32,7 @@ import {
 } from '../../../inspection/rules/takeover-obstacles';
 import { groupStartObstacles, unfinishedSetupFinding } from '../../../inspection/rules/unfinished-setup';
 import { fencingSetting } from '../../../pacemaker/cib';
+import type { NodeStatus } from '../../../pacemaker/crm-mon';
 import { isManualFence } from '../../../pacemaker/fencing/history';
 import { readFencing } from '../../../pacemaker/fencing/topology';
 import { localTimeText } from '../../../pacemaker/time';
@@ -97,8 +98,14 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
     stuck,
     ...storageNotes(cluster, stuck ? [stuck] : stopped),
     ...confirmationNotes(cluster),
-    ...nodes.filter(({ unclean }) => unclean).map((node) => nodeFinding(node.name, node)),
+    ...nodes.filter(({ unclean }) => unclean).map((node) => uncleanNote(node, cluster)),
   ].filter((note) => note !== undefined);
+}
+
+/** Until a DC has been elected, Pacemaker shows even the node on which it runs as unclean. */
+function uncleanNote(node: NodeStatus, cluster: Cluster): Note | undefined {
+  if (!node.isUnseen || node.name !== cluster.node) return nodeFinding(node.name, node);
+  return { evidence: 'this node is still joining the cluster', remedy: 'repeat this command in half a minute' };
 }
 
 /** What an administrator has deleted from the cluster's configuration. */

@@ -60,6 +60,19 @@ test('status neither promises a failover nor refers to the active node while tha
   t.notMatch(text, /ready to take over|run this command on/);
 });
 
+test('just after a boot, status does not advise switching off the host on which it runs', async (t) => {
+  const unseen = 'online="false" unclean="true" expected_up="false" resources_running="0"';
+  const mon = (xml: string) =>
+    xml
+      .replace(/<node (name="mn\d" id="\d+") online[^>]*type=/g, `<node $1 ${unseen} type=`)
+      .replaceAll('role="Started"', 'role="Stopped"')
+      .replace(/<node name="mn\d" id="\d+" cached="\w+"\/>/g, '');
+  const { text } = await status({ mon });
+  t.match(text, /note +this node is still joining the cluster/);
+  t.notMatch(text, /mn1 has not joined|--confirm mn1/);
+  t.match(text, /mn2 has not joined.*--confirm mn2/s);
+});
+
 test('fencing that is off is healthy only if --no-fencing is recorded', async (t) => {
   const off = (text: string) => text.replace(/(name="stonith-enabled" value=)"true"/, '$1"false"');
   const waived = (text: string) => text.replace('</crm_config>', '<cluster_property_set id="xcatha-no-fencing"/>$&');
