@@ -92,6 +92,8 @@ interface FilesMemo {
   readonly placed: readonly string[];
 }
 
+const accountsNotice = "give both hosts the backup's accounts: deleted accounts return, and users' passwords go back";
+
 /** Extracts the archives into a staging directory, and then renames each path into place. */
 export const restoreFilesStep: Step<FilesMemo> = {
   id: 'restore-files',
@@ -112,6 +114,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
     const todo = StepPlan.todo(
       ...plan,
       ...(bootTrees(restore).length > 0 ? [`extract boot.tar: ${bootArchiveText(restore)}`] : []),
+      ...(restore.backup?.siteFiles?.hasAccounts ? [accountsNotice] : []),
       'cancel the installations and other destructive steps in boot files and DHCP entries',
       ...records.map((record) => `write ${nodeRecordFile(directory, record.node).path}`),
       `write ${directory}/.xcatha/manifest.json`,

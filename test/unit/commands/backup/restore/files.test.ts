@@ -35,3 +35,21 @@ test('the plan names the directories that are extracted from boot.tar', async (t
   t.match(await planOf(t, ['/install'], { trees }), { extracted: /^\/tftpboot, except/, bytes: 1000 });
   t.match(await planOf(t, ['/install']), { extracted: /boot files in \/tftpboot$/, bytes: 1000 });
 });
+
+test('the plan says that the accounts go back, if the backup has them', async (t) => {
+  const path = t.testdir();
+  const { restoreFilesStep } = t.mockRequire(`${lib}/commands/backup/restore/files`, {
+    [`${lib}/commands/backup/restore/boot-files`]: { keptBootFileWarnings: async () => [] },
+    [`${lib}/changes/transfer/space`]: {
+      localSize: async () => ({ bytes: 0, inodes: 0 }),
+      spaceProblem: async () => {},
+    },
+  });
+  const planWith = async (siteFiles) => {
+    const restore = { path, kept: [], shares: [], records: [], backup: { files: [], trees: {}, siteFiles } };
+    const context = sampleContext(join(path, 'journal'), { options: { ...options, restore } });
+    return JSON.stringify(await restoreFilesStep.check(context));
+  };
+  t.match(await planWith({ hasAccounts: true }), "deleted accounts return, and users' passwords go back");
+  t.notMatch(await planWith({ hasAccounts: false }), 'accounts');
+});
