@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { statSync } from 'node:fs';
 import {
   anyText,
   anything,
@@ -18,10 +17,11 @@ import {
 import { absolutePath, matching, safeName, textLine } from '../host/files/text-validators';
 import { isIPv4 } from '../host/network/ip-address';
 import { type Fact, fact, valueOrSkip } from '../inspection/fact';
-import { Deadline, sleep, waitUntil } from '../ocf/deadline';
-import { errorText, succeeds, tryCall } from '../ocf/failure';
+import { Deadline } from '../ocf/deadline';
+import { errorText, succeeds } from '../ocf/failure';
 import { thisNode } from '../pacemaker/access';
 import { keyFromCorosync, publishRecord, readRecords } from '../pacemaker/attribute-records';
+import { LogWatch } from '../pacemaker/log-watch';
 import { nodeAttributes, noValue, setAttribute } from '../pacemaker/node-attributes';
 import { serviceNames } from '../resources/services/catalogue';
 import { readHeaders, reportKey } from './comparison/report';
@@ -84,10 +84,8 @@ type Question = TypeOf<typeof questionShape>;
 const replyShape = fields({ id: safeName, answer: anything, error: optional(anyText) });
 type Reply = TypeOf<typeof replyShape>;
 
-/** The file that xcatha-answer.path watches. */
-const pacemakerLog = '/var/log/pacemaker/pacemaker.log';
-/** Between two queries of an attribute, each of which takes a process. The responder also runs during a takeover, which fills the log. */
-const shortestPauseMs = { asker: 50, responder: 200 };
+/** While a question is open, its attributes are queried this often even if the log does not mention them. */
+const pollMs = 1000;
 const toolMs = 15_000;
 /** The time in which a node takes up a question, even if only its timer starts the responder. */
 const takeUpMs = 35_000;
@@ -153,22 +151,12 @@ async function awaitReplies(question: Question, deadline: Deadline, stop?: Abort
       for (const reply of all.filter(({ id }) => id === question.id)) replies.set(node, reply);
     return stop?.aborted || ((isTakenUp() || takeUp.passed()) && [...replies.values()].every(isFinal));
   };
-  const pause = logWatch(shortestPauseMs.asker);
-  while (!(await isOver()) && !deadline.passed()) await pause();
+  const log = new LogWatch();
+  while (!(await isOver()) && !deadline.passed())
+    await log.waitFor(nodeAttributes.replies.name, pollMs, Deadline.in(pollMs));
   // A question that stays is answered late, which does no harm.
   if (isTakenUp()) await succeeds(setAttribute(nodeAttributes.question, noValue));
   return replies;
-}
-
-/** Returns a function that waits until Pacemaker has logged something since its last call, or else for a second. */
-function logWatch(leastMs: number): () => Promise<void> {
-  const size = () => tryCall(() => statSync(pacemakerLog).size);
-  let seen = size();
-  return async () => {
-    await sleep(leastMs);
-    await waitUntil(() => size() !== seen, Deadline.in(1000 - leastMs), 50);
-    seen = size();
-  };
 }
 
 function isFinal({ answer, error }: Reply): boolean {
@@ -191,8 +179,8 @@ export async function isQuestionWaiting(): Promise<boolean> {
   return all.some((question) => own?.isNew(question));
 }
 
-/** Every line in Pacemaker's log starts the responder. It stays this long, so that a busy log does not start it over and over. */
-const lingerMs = 2000;
+/** Every line in Pacemaker's log starts the responder. Without a question it stays until the log has been quiet for this long. */
+const quietMs = 2000;
 /** With `workMs`, less than the TimeoutStartSec of xcatha-answer.service. */
 const acceptingMs = 120_000;
 const workMs = 150_000;
@@ -201,20 +189,25 @@ const keptReplies = 8;
 
 /** The responder: answers the questions to this node, concurrently, until none is left. @throws Failure as runOk. */
 export async function answerQuestions(handlers: Handlers): Promise<void> {
-  const [linger, accepting] = [Deadline.in(lingerMs), Deadline.in(acceptingMs)];
+  const accepting = Deadline.in(acceptingMs);
   const working = new Set<Promise<void>>();
-  const pause = logWatch(shortestPauseMs.responder);
+  const log = new LogWatch();
   let own: Responder | undefined;
-  do {
+  let isNeeded = true;
+  let hasTakenUp = false;
+  for (;;) {
     for (const [asker, question] of await readQuestions()) {
       own ??= await Responder.open();
       if (!own.isNew(question)) continue;
       await own.takeUp(question);
       const work = own.answer(question, asker, handlers).finally(() => working.delete(work));
       working.add(work);
+      hasTakenUp = true;
     }
-    await pause();
-  } while ((working.size > 0 || !linger.passed()) && !accepting.passed());
+    if ((working.size === 0 && !isNeeded) || accepting.passed()) break;
+    const limit = hasTakenUp ? Deadline.in(pollMs) : accepting;
+    isNeeded = await log.waitFor(nodeAttributes.question.name, quietMs, limit);
+  }
   await Promise.all(working);
 }
 

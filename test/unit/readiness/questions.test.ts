@@ -1,5 +1,6 @@
+import { appendFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { Deadline } from '../../../lib/ocf/deadline';
+import { Deadline, sleep } from '../../../lib/ocf/deadline';
 import { keyFrom, publishRecord, sealedRecord } from '../../../lib/pacemaker/attribute-records';
 import { nodeAttributes } from '../../../lib/pacemaker/node-attributes';
 import { answerQuestions, ask, askNodes, isQuestionWaiting } from '../../../lib/readiness/questions';
@@ -52,6 +53,37 @@ test('a question is answered once, and only by the nodes that it names', async (
   await respond();
   t.equal(await isQuestionWaiting(), false);
   t.strictSame(asked, [question.details]);
+});
+
+test('other lines in the log cause no query, and a line about a question does', async (t) => {
+  const log = '/var/log/pacemaker/pacemaker.log';
+  const { values, on } = attributeStore();
+  let queries = 0;
+  const attrd = (...words) => {
+    queries++;
+    return on('mn1')(...words);
+  };
+  const files = { '/etc/corosync/authkey': 'of the cluster', [log]: 'Setting xcatha-question[mn2], long ago\n' };
+  machine(t, { files, programs: { attrd_updater: attrd, crm_node: () => 'mn1' } });
+  const logUntil = async (isOver: () => boolean) => {
+    while (!isOver()) {
+      appendFileSync(log, 'Result of start operation\n');
+      await sleep(10);
+    }
+  };
+  let hasEnded = false;
+  const responding = answerQuestions({ requirements: async () => answer } as never).finally(() => {
+    hasEnded = true;
+  });
+  const busy = Deadline.in(1200);
+  await logUntil(() => queries > 0 && busy.passed());
+  t.equal(queries, 1);
+
+  values.set('xcatha-question', new Map([['mn2', sealedRecord('xcatha-question', question)]]));
+  appendFileSync(log, 'Setting xcatha-question[mn2]\n');
+  await logUntil(() => hasEnded);
+  await responding;
+  t.equal(await isQuestionWaiting(), false, 'it has answered, and has ended although the log is busy');
 });
 
 test('a question with invalid details does not reach its handler', async (t) => {
