@@ -72,9 +72,7 @@ test('stop fails while an xcatd process is blocked on hung storage', async (t) =
   await node.run(['cp', '-rL', '/root/.xcat', home]);
   await storage.injectFault(node);
   await node.run(['sh', '-c', `HOME=${home} setsid /opt/xcat/sbin/tabdump site </dev/null >/dev/null 2>&1 &`]);
-  // The process shows as in interruptible sleep until it is sent a fatal signal.
-  const waits = async () => /^request_wait_answer +xcatd: /m.test(await node.run(['ps', '-eo', 'wchan:24=,args=']));
-  await waitUntil(waits, 120_000, 'xcatd waits for its tables');
+  await waitUntil(() => isXcatdBlocked(agents), 120_000, 'xcatd waits for its tables');
   // That process cannot be killed, so its writes may reach the storage after another node has taken over.
   const outcome = await act(agents, 'xcat-services', 'stop');
   const situation = 'a process of xcatd waits for a shared directory that does not answer';
@@ -131,11 +129,27 @@ async function monitored(t: Test, agents: AgentNode, storage: Storage): Promise<
   }
 }
 
-/** All monitors run under the fault, and then the group is stopped. */
-async function stopped(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
+/** Such a process shows as in interruptible sleep until it is sent a fatal signal. */
+async function isXcatdBlocked({ node }: AgentNode): Promise<boolean> {
+  return /^request_wait_answer +xcatd\b/m.test(await node.run(['ps', '-eo', 'wchan:24=,args=']));
+}
+
+/**
+ * Begins the fault, and runs all monitors. xcatha-clients reads xCAT's tables after a start, and a request that the fault catches blocks
+ * xcatd. That has its own test, so the fault then begins anew.
+ */
+async function monitorUnderFault(agents: AgentNode, storage: Storage, attempts = 10): Promise<void> {
   await storage.injectFault(agents.node);
   for (const agent of members)
     for (const action of ['monitor', 'monitor 10'] as const) await act(agents, agent, action, storage);
+  if (attempts === 1 || !(await isXcatdBlocked(agents))) return;
+  await recovers(agents, storage);
+  await monitorUnderFault(agents, storage, attempts - 1);
+}
+
+/** All monitors run under the fault, and then the group is stopped. */
+async function stopped(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
+  await monitorUnderFault(agents, storage);
   await atMostOneStuck(t, agents, 'all together');
   for (const agent of [...members].reverse()) {
     await meets(t, agents, storage, agent, 'stop');
