@@ -35,7 +35,8 @@ export function trimSlash(path: string): string {
 
 /** Whether a path is one of these directories, or lies in one. */
 export function isBelow(path: string | undefined, directories: readonly string[]): boolean {
-  return directories.some((top) => path === top || path?.startsWith(`${top}/`));
+  // A listing calls this for each of many thousand files, so it builds no string.
+  return directories.some((top) => path?.startsWith(top) && (path.length === top.length || path[top.length] === '/'));
 }
 
 /** Whether a path exists, even as a dangling link. */

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { uptimeSeconds } from '../../host/clock';
 import { pruneArguments } from '../../host/files/find';
 import { listDir, readLocalFile } from '../../host/files/local-file';
@@ -21,64 +21,78 @@ import { configuredScopePaths, type Scope } from './scope';
 
 /** A program or unit that is added, replaced or deleted changes its directory. */
 const programDirectories = ['/usr/bin', '/usr/sbin', '/usr/lib/systemd/system'];
-/** A look at the files pauses for this many times as long as it took. */
-const pauseFactor = 100;
+/** The search of a group of trees pauses for this many times as long as it took. /etc is small, and changes most often. */
+const pauseFactors = { etc: 100, xcat: 400 };
+const longestPauseSeconds = 240;
 const lookMs = 10_000;
 /** The times of files come from a coarse clock. */
 const clockSlackMs = 20;
 
-/** What the last look at the files has found. */
-interface FileChanges {
-  /** When it began, and when the last look began that found a change, in ms since 1970. */
-  readonly lookedAt: number;
+/** The last search of a group of trees. Times are in ms since 1970. */
+interface Search {
+  readonly searchedAt: number;
+  /** When the last search began that found a change; 0 if none has. */
   readonly changedAt: number;
-  /** In seconds since boot. */
+  /** When the next one is due, in seconds since boot. */
   readonly due: number;
 }
 
-/** Returns a value that differs from the last one if the host has changed. `isUrgent` ends the pause between two looks at the files. */
+type Group = keyof typeof pauseFactors;
+type Searches = Readonly<Record<Group, Search>>;
+
+/** Returns a value that differs from the last one if the host has changed. `isUrgent` ends the pause between two searches. */
 export async function noticeChanges(
   scope: Scope,
   isActive: boolean,
   isUrgent: boolean,
   deadline: Deadline,
 ): Promise<object> {
-  const [files, kernel] = await Promise.all([
-    lookForChangedFiles(loadCached('changes'), scope, isUrgent, deadline),
-    kernelState(isActive, deadline),
-  ]);
-  await saveCached('changes', files);
-  return [files.changedAt, kernel];
-}
-
-/** When this host last noticed that a file had changed, in ms since 1970; 0 if it has not. */
-export function lastFileChange(): number {
-  return loadCached<FileChanges>('changes')?.changedAt ?? 0;
-}
-
-/** Looks for a file that has changed since the `last` look, if that is due. One that runs out of time has found none. */
-async function lookForChangedFiles(
-  last: FileChanges | undefined,
-  scope: Scope,
-  isUrgent: boolean,
-  deadline: Deadline,
-): Promise<FileChanges> {
-  const [lookedAt, began] = [Date.now(), uptimeSeconds()];
-  if (!last) return { lookedAt, changedAt: 0, due: 0 };
-  if (!isUrgent && began < last.due) return last;
   const skipped = [...mayHang(scope), ...scope.following, ...(scope.mounted ?? [])];
   const named = [...(scope.tables?.sources ?? []), ...configuredScopePaths(scope)].map(withoutWildcards);
-  const trees = outermostPaths(['/etc', xcatRoot, ...named].filter((path) => path !== '' && !isBelow(path, skipped)));
-  const after = (ms: number) => ['-newerct', `@${ms / 1000}`];
-  // After the clock was set back, a file would be newer at every look.
-  const isNewer = [...after(last.lookedAt - clockSlackMs), '!', ...after(lookedAt + lookMs), '-print', '-quit'];
-  const find = (words: readonly string[]) => run('find', ['-H', ...words, ...isNewer], { deadline, timeoutMs: lookMs });
-  const results = await Promise.all([
-    find([...trees, ...pruneArguments(skipped)]),
-    find([...programDirectories, ...packageDatabases.filter(existsSync), '-maxdepth', '0']),
+  const others = outermostPaths([xcatRoot, ...named].filter((path) => path && !isBelow(path, ['/etc', ...skipped])));
+  const last = loadCached<Searches>('changed-files');
+  const search = async (group: Group, trees: readonly string[]): Promise<Search> => {
+    const [former, began] = [last?.[group], uptimeSeconds()];
+    if (former && !isUrgent && began < former.due) return former;
+    const found = await searchTrees(trees, skipped, former, deadline);
+    return { ...found, due: began + Math.min((uptimeSeconds() - began) * pauseFactors[group], longestPauseSeconds) };
+  };
+  const [etc, xcat, kernel] = await Promise.all([
+    search('etc', ['/etc']),
+    search('xcat', others),
+    kernelState(isActive, deadline),
   ]);
-  const changedAt = results.some(({ stdout }) => stdout !== '') ? lookedAt : last.changedAt;
-  return { lookedAt, changedAt, due: began + (uptimeSeconds() - began) * pauseFactor };
+  await saveCached('changed-files', { etc, xcat } satisfies Searches);
+  return [etc.changedAt, xcat.changedAt, programsChangedAt(), kernel];
+}
+
+/** When a file, program or package of this host has last changed, as far as it has noticed, in ms since 1970. */
+export function lastFileChange(): number {
+  const searches = Object.values(loadCached<Searches>('changed-files') ?? {});
+  return Math.max(programsChangedAt(), ...searches.map(({ changedAt }) => changedAt));
+}
+
+function programsChangedAt(): number {
+  const paths = [...programDirectories, ...packageDatabases];
+  return Math.max(...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0));
+}
+
+/** Searches for a file that has changed since the `last` search. One that runs out of time has found none. */
+async function searchTrees(
+  trees: readonly string[],
+  skipped: readonly string[],
+  last: Search | undefined,
+  deadline: Deadline,
+): Promise<Omit<Search, 'due'>> {
+  const searchedAt = Date.now();
+  if (!last || trees.length === 0) return { searchedAt, changedAt: last?.changedAt ?? 0 };
+  const after = (ms: number) => ['-newerct', `@${ms / 1000}`];
+  // After the clock was set back, a file would be newer at every search.
+  const isNewer = [...after(last.searchedAt - clockSlackMs), '!', ...after(searchedAt + lookMs)];
+  const words = ['-H', ...trees, ...pruneArguments(skipped), ...isNewer, '-print', '-quit'];
+  const { stdout } = await run('find', words, { deadline, timeoutMs: lookMs });
+
+  return { searchedAt, changedAt: stdout === '' ? last.changedAt : searchedAt };
 }
 
 function withoutWildcards(pattern: string): string {

@@ -63,9 +63,10 @@ export function compareSection(
   const { own, other, isExempt, forecast } = pair;
   const [mine, theirs] = [own.sections[section], other.sections[section]];
   const onlyThere = Object.keys(theirs.files).filter((name) => !entryOf(mine, name));
-  const names = [...Object.keys(mine.files), ...onlyThere].filter((name) => isMeant(name) && !isExempt(name));
+  const names = [...Object.keys(mine.files), ...onlyThere];
+  const isCompared = (name: string) => isMeant(name) && !isExempt(name);
   const found = names
-    .filter((name) => entryOf(mine, name)?.[0] !== entryOf(theirs, name)?.[0])
+    .filter((name) => entryOf(mine, name)?.[0] !== entryOf(theirs, name)?.[0] && isCompared(name))
     .sort()
     .map((name) => ({ name, here: entryOf(mine, name), there: entryOf(theirs, name) }))
     .filter(
@@ -79,7 +80,7 @@ export function compareSection(
     section === 'synclists' && isComplete(mine) && isComplete(theirs) && !withDifferences.has(name);
   const directories = Object.keys({ ...ownModes, ...otherModes })
     .map((name) => ({ name, here: ownModes[name], there: otherModes[name] }))
-    .filter(({ name, here, there }) => here !== there && isMeant(name) && !isExempt(name))
+    .filter(({ name, here, there }) => here !== there && isCompared(name))
     .filter(({ name, here, there }) => (here !== undefined && there !== undefined) || isLackReported(name))
     .filter(
       ({ name, here, there }) => outlookOf(pair, { name, here: asEntry(here), there: asEntry(there) }) === 'stays',
@@ -91,7 +92,9 @@ export function compareSection(
   const gaps = lists.flatMap(({ node, gap }) => (gap ? `on ${node}, ${gap}` : []));
   const pending = lists.flatMap(({ node, isBehind }) => (isBehind ? `${node} is still reading its files` : []));
   if (forecast && found.some((one) => outlookOf(pair, one) === 'unlisted')) pending.push(unlistedText(forecast));
-  return { count: names.length, bySize: mine.bySize ?? 0, differences, directories, gaps, pending };
+  // The readiness test runs all the time, and reports only differences.
+  const count = pair.isForTakeover ? names.length : names.filter(isCompared).length;
+  return { count, bySize: mine.bySize ?? 0, differences, directories, gaps, pending };
 }
 
 function outlookOf({ own, forecast }: Pair, { name, here, there }: Difference): Outlook {

@@ -54,6 +54,8 @@ const limitMs = 50_000;
 const checkLimitMs = 80_000;
 /** How often the timer reads `scopeTables` and all tables, and confirms a listing that has not changed, in seconds. */
 const periodSeconds = { scope: 600, allTables: 3600, confirm: 300 };
+/** A listing that takes long is confirmed less often: after this many times its duration, but well before it is stale. */
+const largeListing = { pauseFactor: 600, longestSeconds: 900 };
 /** How many lines of the ignore file a head has room for. */
 const headPatterns = 1000;
 /** How long one run searches the node's own copy of the shared paths. */
@@ -133,6 +135,7 @@ async function refresh(cause: Cause, readTables: TableCache, deadline: Deadline)
       JSON.stringify([former.noticed, former.scopeDue, former.allTablesDue, former.ownCopy, former.ignoredByOthers]);
   if (isCurrent && cause === 'timer' && uptimeSeconds() < state.measurementDue) return undefined;
 
+  const began = uptimeSeconds();
   const [measured] = await Promise.all([
     listHost({ isActive, scope: state.scope, ignoredByOthers }, key, deadline),
     describe(deadline),
@@ -160,9 +163,16 @@ async function refresh(cause: Cause, readTables: TableCache, deadline: Deadline)
   await saveCached('comparison', {
     ...state,
     ...{ scope, noticed, ignored, ignoredByOthers, ownCopy },
-    measurementDue: uptimeSeconds() + (hasUnreadFiles(listing) ? 0 : periodSeconds.confirm),
+    measurementDue: hasUnreadFiles(listing) ? 0 : nextMeasurement(began),
   } satisfies State);
   return listing;
+}
+
+/** When to confirm a listing that has just ended, in seconds after boot. */
+function nextMeasurement(began: number): number {
+  const now = uptimeSeconds();
+  const { pauseFactor, longestSeconds } = largeListing;
+  return now + Math.max(periodSeconds.confirm, Math.min((now - began) * pauseFactor, longestSeconds));
 }
 
 /** Never throws: without a description, the other hosts use this one's record. */

@@ -1,4 +1,5 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { setTimeout } from 'node:timers/promises';
 import { type Test, test } from 'tap';
 import { stateDirectory } from '../../../../lib/readiness/cache';
 import { noticeChanges } from '../../../../lib/readiness/comparison/changes';
@@ -14,10 +15,16 @@ const tables = {
 };
 const scope = { directory: '/shared', shared: ['/install'], following: ['/etc/hosts'], setUpAt: 0, tables };
 
+const setUptime = (seconds: number) => writeFileSync('/proc/uptime', `${seconds} 0`);
+
 /** A passive host. `world` has what its programs print. */
 async function host(t: Test) {
-  const world = { newer: '', rules: 'table inet site {\n}\n', searches: [] as string[][] };
-  const find = (args: string[]) => world.searches.push(args) && world.newer;
+  const world = { newer: '', rules: 'table inet site {\n}\n', searches: [] as string[][], secondsForXcat: 0 };
+  const find = (args: string[]) => {
+    world.searches.push(args);
+    if (args.includes('/opt/xcat')) setUptime(1000 + world.secondsForXcat);
+    return world.newer;
+  };
   machine(t, {
     files: { '/proc/net/route': 'none', '/usr/sbin/nft': '' },
     programs: { find, nft: () => world.rules, ss: () => '' },
@@ -55,5 +62,33 @@ test("the readiness test's own rules are no change", async (t) => {
 test("the search covers the synclists' sources, and never enters the shared paths", async (t) => {
   const { world, hasChanged } = await host(t);
   await hasChanged();
-  t.match(world.searches[0].join(' '), /^-H \/etc \/opt\/xcat \/srv\/sync -path .*-path \/install -prune/);
+  t.match(world.searches.map((words) => words.join(' ')).sort(), [
+    /^-H \/etc -path .*-path \/etc\/hosts -prune/,
+    /^-H \/opt\/xcat \/srv\/sync -path .*-path \/install -prune/,
+  ]);
+});
+
+test('a new program is noticed', async (t) => {
+  const { hasChanged } = await host(t);
+  await setTimeout(20);
+  writeFileSync('/usr/sbin/named', '');
+  t.strictSame([await hasChanged(), await hasChanged()], [true, false]);
+});
+
+test('a slow search of /opt/xcat pauses for longer than that of /etc', async (t) => {
+  const { world, hasChanged } = await host(t);
+  world.secondsForXcat = 0.2;
+  await hasChanged();
+  const searchedAt = async (uptime: number) => {
+    setUptime(uptime);
+    world.searches = [];
+    await noticeChanges(scope, false, false, minute());
+    return world.searches.map((words) => words[1]).sort();
+  };
+  t.strictSame(await searchedAt(1030), ['/etc']);
+  t.strictSame(await searchedAt(1090), ['/etc', '/opt/xcat']);
+  setUptime(1000);
+  world.secondsForXcat = 5;
+  await hasChanged();
+  t.ok((await searchedAt(1240)).includes('/opt/xcat'), 'but never for more than four minutes');
 });
