@@ -17,8 +17,8 @@ export function questionHandlers(say: (line: string) => void): Handlers {
       return (await import('../failover/target.js')).describeTarget(directory);
     },
 
-    async newDisk(disk, asker) {
-      await (await import('./maintain-disk-guard.js')).maintainDiskGuard();
+    async newDisk(disk, asker, deadline) {
+      await (await import('./maintain-disk-guard.js')).maintainDiskGuard(deadline);
       return { fault: await (await import('../../readiness/new-disk.js')).newDiskFault(disk, asker) };
     },
 

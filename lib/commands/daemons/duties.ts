@@ -1,4 +1,4 @@
-import { Deadline } from '../../ocf/deadline';
+import { Deadline, raceTimeout } from '../../ocf/deadline';
 import { errorText, succeeds } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
 
@@ -9,8 +9,8 @@ type Say = (line: string) => void;
 interface Duty {
   /** The active node is the one that has the shared data attached. */
   readonly role: 'active' | 'passive' | 'any';
-  /** The most that it takes of the timer's run. Without it, the duty's own time limits hold. */
-  readonly budgetMs?: number;
+  /** How long the later duties wait for it. One that can be cut short ends at that deadline. */
+  readonly budgetMs: number;
   readonly run: (say: Say, deadline: Deadline) => Promise<unknown>;
 }
 
@@ -21,7 +21,7 @@ interface TimerRun {
   readonly duties: Readonly<Record<string, Duty>>;
 }
 
-/** In maintenance mode, these run as always, unless a comment says otherwise. */
+/** Only one of these changes what Pacemaker manages. The others run in maintenance mode as always. */
 export const compareRun: TimerRun = {
   runMs: 170_000,
   duties: {
@@ -37,12 +37,14 @@ export const compareRun: TimerRun = {
     },
     'guard of the shared disk': {
       role: 'any',
-      run: async () => (await import('./maintain-disk-guard.js')).maintainDiskGuard(),
+      budgetMs: 30_000,
+      run: async (_say, deadline) => (await import('./maintain-disk-guard.js')).maintainDiskGuard(deadline),
     },
     /** Withdraws those that an upgrade of xCAT has added, but not in maintenance mode. */
     'NFS exports': {
       role: 'passive',
-      run: async (say) => (await import('./passive-exports.js')).withdrawStaleExports(say),
+      budgetMs: 60_000,
+      run: async (say, deadline) => (await import('./passive-exports.js')).withdrawStaleExports(say, deadline),
     },
     'announcement of the takeover': {
       role: 'active',
@@ -62,14 +64,17 @@ export const compareRun: TimerRun = {
     /** Starts their update after an upgrade of xCAT. xcat-shareddata reports storage that fails. */
     "files of xCAT's packages": {
       role: 'active',
-      async run() {
+      budgetMs: 20_000,
+      async run(_say, deadline) {
         if (!(await import('../../readiness/comparison/refresh.js')).isServing()) return;
-        await succeeds((await import('../../resources/services/packaged-files/schedule.js')).updateInBackground());
+        const { updateInBackground } = await import('../../resources/services/packaged-files/schedule.js');
+        await succeeds(updateInBackground(deadline));
       },
     },
     /** Reports files that were written while the set-up switched a path. */
     'unmerged files': {
       role: 'any',
+      budgetMs: 20_000,
       async run(say) {
         const { pathsWithBaseline, unmergedFilesText } = await import('../../xcat/records/baselines.js');
         if (pathsWithBaseline().some((side) => unmergedFilesText(side) === undefined))
@@ -79,10 +84,11 @@ export const compareRun: TimerRun = {
     /** Serves the set-up of a host that has not joined. */
     relay: {
       role: 'active',
-      async run() {
+      budgetMs: 80_000,
+      async run(_say, deadline) {
         const { serveRequests } = await import('../../changes/runner/relay/channel.js');
         const handlers = () => import('../setup/relay/requests.js');
-        await serveRequests(async (node, request) => (await handlers()).handleRequest(node, request));
+        await serveRequests(async (node, request) => (await handlers()).handleRequest(node, request), deadline);
       },
     },
   },
@@ -94,24 +100,32 @@ export const retryRun: TimerRun = {
   duties: {
     'change of the shared disk': {
       role: 'any',
+      budgetMs: 40_000,
       run: async (say) => (await import('../setup/new-disk/abandoned.js')).watchDiskChange(say),
     },
     'retry of failed resources': {
       role: 'any',
+      budgetMs: 60_000,
       run: async (say) => (await import('./retry.js')).retryFailedResources(say),
     },
     'resumption of monitors': {
       role: 'any',
+      budgetMs: 60_000,
       run: async (say) => (await import('./resume-monitors.js')).resumeMonitors(say),
     },
   },
 };
 
-/** One run of xcatha-compare.timer or xcatha-retry.timer. A duty that fails is logged, and does not keep the others from running. */
+/** One run of xcatha-compare.timer or xcatha-retry.timer. A duty that fails or hangs does not keep the others from running. */
 export async function runDuties({ runMs, duties }: TimerRun, say: Say): Promise<void> {
   const whole = Deadline.in(runMs);
-  for (const [name, { role, budgetMs = runMs, run }] of Object.entries(duties)) {
+  const begun: Promise<unknown>[] = [];
+  for (const [name, { role, budgetMs, run }] of Object.entries(duties)) {
     if (role !== 'any' && role !== (dataSetInUse() ? 'active' : 'passive')) continue;
-    await run(say, whole.within(budgetMs)).catch((error: unknown) => say(`${name}: ${errorText(error)}`));
+    const deadline = whole.within(budgetMs);
+    const work = run(say, deadline).catch((error: unknown) => say(`${name}: ${errorText(error)}`));
+    begun.push(work);
+    await raceTimeout(work, deadline.remaining(), undefined);
   }
+  await Promise.all(begun);
 }

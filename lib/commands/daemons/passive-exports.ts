@@ -3,7 +3,7 @@ import { isBelow } from '../../host/files/paths';
 import { disableIfEnabled, isEnabledAtBoot } from '../../host/programs/units';
 import { configuredSettings } from '../../inspection/facts/settings';
 import { Journal } from '../../journal/journal';
-import { Deadline } from '../../ocf/deadline';
+import type { Deadline } from '../../ocf/deadline';
 import { readOnDiskCib } from '../../pacemaker/access';
 import { clusterProperty, isTrue } from '../../pacemaker/cib';
 import { enabledExports, withdrawExports } from '../../resources/services/nfs/exports';
@@ -13,15 +13,12 @@ import { exportsOnlyShared, hasEditedExports, nfs, reexport } from '../../resour
 import { dataSetInUse } from '../../xcat/attached-data';
 import { activeOnlyServices } from './passive-node';
 
-const exportsUpdateMs = 60_000;
-
 /**
  * An upgrade of xCAT adds /install and /tftpboot to /etc/exports again, and starts and enables the NFS server. On a passive node, whose
  * copies are stale, this undoes it. Each part is judged by itself, because the upgrade may be under way, or an earlier run was killed.
  * @throws Failure `unit-stop`, `nfs-stays`, `command-timeout`, or as runOk; system errors.
  */
-export async function withdrawStaleExports(say: (line: string) => void): Promise<void> {
-  const deadline = Deadline.in(exportsUpdateMs);
+export async function withdrawStaleExports(say: (line: string) => void, deadline: Deadline): Promise<void> {
   const units = nfs.units();
   const [server] = units;
   if (server === undefined) return;

@@ -17,9 +17,8 @@ const noMatch = 105;
 const pollMs = 2000;
 /** The active node polls when xcatha-compare.service starts. That may run for 180 s, and starts again 20 s later. */
 const answerMs = 240_000;
-/** A set-up sends several requests in a row, so the active node keeps polling for a while, within its unit's timeout. */
+/** A set-up sends several requests in a row, so the active node keeps polling for a while. */
 const lingerMs = 20_000;
-const longestMs = 80_000;
 
 const answerShape = fields({ value: anything, error: optional(anyText) });
 
@@ -58,8 +57,7 @@ function valueIn(answer: unknown): unknown {
 }
 
 /** Answers the requests of all nodes. Returns at once if there are none. @throws Failure `cluster-refused`. */
-export async function serveRequests(handle: Handler): Promise<void> {
-  const whole = Deadline.in(longestMs);
+export async function serveRequests(handle: Handler, deadline: Deadline): Promise<void> {
   const answered = new Set<string>();
   let linger = Deadline.in(0);
   do {
@@ -69,7 +67,7 @@ export async function serveRequests(handle: Handler): Promise<void> {
       if (answer !== undefined) {
         await write(node, answer);
         answered.add(node);
-        linger = whole.within(lingerMs);
+        linger = deadline.within(lingerMs);
       } else if (received !== '' && !answered.has(node)) {
         // A killed set-up has not collected its answer.
         await remove(node);

@@ -16,7 +16,7 @@ import { packagesStamp, readPackageRecord } from './record';
 // for whatever remains.
 
 const unit = 'xcatha-packages';
-const limitMs = { start: 30_000, timer: 20_000, unit: 3600_000 };
+const limitMs = { start: 30_000, unit: 3600_000 };
 /** After a failure, the next attempt waits this many times as long as the last one took. */
 const pauseFactor = 10;
 
@@ -58,8 +58,7 @@ export async function updateBeforeXcatd(savedState: SavedState, { deadline, log 
 }
 
 /** For the timer, while xcatd runs. @throws Failure `storage-*`. */
-export async function updateInBackground(): Promise<void> {
-  const deadline = Deadline.in(limitMs.timer);
+export async function updateInBackground(deadline: Deadline): Promise<void> {
   const savedState = unitProcesses(unit).length > 0 ? undefined : await openSavedState(undefined, deadline);
   if (!savedState) return;
   if (!(await isUpdateDue(savedState))) return recordAttempt({});

@@ -38,6 +38,18 @@ test('a duty that fails is logged, and the later ones still run', async (t) => {
   t.strictSame(called, Object.keys(retryRun.duties));
 });
 
+test('a duty that hangs holds the later ones up only for its budget, and is not abandoned', async (t) => {
+  const duties = Object.entries(retryRun.duties).map(([name, duty]) => [name, { ...duty, budgetMs: 10 }]);
+  const events: string[] = [];
+  const hanging = Promise.withResolvers<void>();
+  await run(t, { ...retryRun, duties: Object.fromEntries(duties) }, false, async (name) => {
+    if (name === 'change of the shared disk') await hanging.promise;
+    if (name === 'resumption of monitors') setImmediate(hanging.resolve);
+    events.push(name);
+  });
+  t.strictSame(events, ['retry of failed resources', 'resumption of monitors', 'change of the shared disk']);
+});
+
 for (const [unit, timer] of Object.entries({ 'xcatha-compare': compareRun, 'xcatha-retry': retryRun })) {
   test(`a run of ${unit} in which every duty uses up its budget ends before the unit's timeout`, async (t) => {
     const clock = fakeClock(t);

@@ -65,7 +65,8 @@ function cluster(t: Test) {
     while (!properties.has(own)) await new Promise(setImmediate);
     return { answered };
   };
-  return { ...channel, send, properties, attributes, written, faults, seconds: () => now / 1000 };
+  const serveRequests = (handle) => channel.serveRequests(handle, until(now + 80_000));
+  return { ...channel, serveRequests, send, properties, attributes, written, faults, seconds: () => now / 1000 };
 }
 
 test('only the requesting process can decrypt the reply, and nothing stays in the CIB', async (t) => {
