@@ -6,6 +6,7 @@ import type { Deadline } from '../ocf/deadline';
 import { succeeds } from '../ocf/failure';
 import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
 import { tableCache } from '../xcat/table-cache';
+import { lastFileChange } from './comparison/changes';
 import { refreshReport } from './comparison/refresh';
 import { readReadiness } from './exchange';
 import type { Answer, Details } from './questions';
@@ -25,9 +26,14 @@ export async function answerRequirements(
   if (!cluster || !settings || cluster.situation.activeNode !== cluster.node)
     throw new Error('the management node does not run');
   const readTables = tableCache();
-  const isListed = await succeeds(refreshReport(occasion, deadline, readTables));
-  const needs = await publishRequirements(settings, cluster.cib, occasion, readTables, deadline);
-  if (address) await sendProbes(address, probedPorts(needs), deadline);
+  const publish = async () => {
+    const needs = await publishRequirements(settings, cluster.cib, occasion, readTables, deadline);
+    if (address) await sendProbes(address, probedPorts(needs), deadline);
+  };
+  const knownChange = lastFileChange();
+  const [isListed] = await Promise.all([succeeds(refreshReport(occasion, deadline, readTables)), publish()]);
+  // The requirements may have come from a cache that this change outdates.
+  if (lastFileChange() !== knownChange) await publish();
   return { at: Date.now() / 1000, isListed };
 }
 

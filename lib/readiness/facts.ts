@@ -54,14 +54,19 @@ const limitMs = 15_000;
 
 /** The facts that a passive node collects in addition to factQueries. Collecting them changes nothing. */
 export function readinessFactQueries(
-  exchanged: ExchangeResult,
+  exchanged: () => Promise<ExchangeResult>,
   cluster: Cluster,
   settings: Settings,
   deadline: Deadline,
 ) {
-  const ofNeeds = <T>(gather: (needs: Requirements) => T | Promise<T>) => fact(() => gather(needsOrSkip(exchanged)));
+  const ofNeeds = <T>(gather: (needs: Requirements, activeNode: string) => T | Promise<T>) =>
+    fact(async () => {
+      const { needs, activeNode } = await exchanged();
+      if (!needs) throw new NotApplicable(`${activeNode} has not reported its requirements`);
+      return gather(needs, activeNode);
+    });
   return {
-    exchanged: once(() => exchanged),
+    exchanged,
     needs: ofNeeds((needs) => needs),
     neededUnits: ofNeeds(({ services }) =>
       localUnits(
@@ -76,9 +81,9 @@ export function readinessFactQueries(
     ),
     programFaults: ofNeeds((all) => programFaults(all, deadline)),
     webServerError: ofNeeds((all) => webServerError(all, settings, deadline)),
-    webFaults: ofNeeds((all) => webFaults(all, settings, exchanged.activeNode, deadline)),
-    gatewayFaults: ofNeeds(async ({ gateways = [] }) =>
-      gatewayFindings(gateways, await nicAddresses(deadline), exchanged.activeNode, deadline),
+    webFaults: ofNeeds((all, activeNode) => webFaults(all, settings, activeNode, deadline)),
+    gatewayFaults: ofNeeds(async ({ gateways = [] }, activeNode) =>
+      gatewayFindings(gateways, await nicAddresses(deadline), activeNode, deadline),
     ),
     moduleFailure: ofNeeds(({ modules = [] }) => moduleFailure(modules, deadline)),
     missingLocales: ofNeeds(({ locales = [] }) => missingLocales(locales, deadline)),
@@ -89,25 +94,24 @@ export function readinessFactQueries(
       settings.nic === undefined ? undefined : linkState(await kernelNicName(settings.nic, deadline)),
     ),
     mountNeeds: fact(() => mountNeeds(cluster, settings, deadline)),
-    disks: fact(() => testDisks(cluster, exchanged.needs?.disks, exchanged.activeNode, deadline)),
-    knowsNewerData: once(() => isAheadOf(exchanged.activeNode, deadline)),
+    disks: fact(async () => {
+      const { needs, activeNode } = await exchanged();
+      return testDisks(cluster, needs?.disks, activeNode, deadline);
+    }),
+    knowsNewerData: once(async () => isAheadOf((await exchanged()).activeNode, deadline)),
     /** Pacemaker tests a fencing device only on the node where its resource runs, but any node may have to use it. */
-    devicesWithoutAgent: once(() =>
-      readDevices(cluster.cib).filter(
-        (device) => device.kind !== 'watchdog' && mayFence(device, exchanged.activeNode) && lacksAgent(device),
-      ),
-    ),
+    devicesWithoutAgent: once(async () => {
+      const { activeNode } = await exchanged();
+      return readDevices(cluster.cib).filter(
+        (device) => device.kind !== 'watchdog' && mayFence(device, activeNode) && lacksAgent(device),
+      );
+    }),
   };
 }
 
 /** The agents of Linux-HA, such as external/ipmi, are plugins and no programs. */
 function lacksAgent({ agent }: Device): boolean {
   return agent.startsWith('fence_') && !isInstalled(agent);
-}
-
-function needsOrSkip({ activeNode, needs }: ExchangeResult): Requirements {
-  if (needs) return needs;
-  throw new NotApplicable(`${activeNode} has not reported its requirements`);
 }
 
 /** Runs a program whose failure is an answer too. @throws Error if it times out, is killed or cannot be started. */

@@ -5,10 +5,11 @@ import { NotApplicable, type QueryTable } from '../inspection/fact';
 import { errorText } from '../ocf/failure';
 import type { ComparisonFacts } from './comparison/facts';
 import type { ReadinessFacts } from './facts';
+import type { HostFacts } from './host-checks';
 import { staleSeconds } from './messages';
 import { readinessRules } from './rules';
 
-export type TestFacts = ComparisonFacts & ReadinessFacts;
+export type TestFacts = ComparisonFacts & HostFacts & ReadinessFacts;
 type Rule<Known> = readonly [id: string, evaluate: (facts: Known) => Finding[]];
 
 function ofCheck<Known>({ id, judge, notReadyIf }: Check<Known>): Rule<Known> {

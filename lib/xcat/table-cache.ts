@@ -17,7 +17,7 @@ export type TableCache = (names: readonly string[], limit: () => Deadline) => Pr
  */
 export function tableCache(): TableCache {
   const known = new Map<string, readonly Row[]>();
-  return async (names, limit) => {
+  const read: TableCache = async (names, limit) => {
     const site = known.get('site') ?? (await readTable('site', limit()));
     known.set('site', site);
     const missing = names.filter((table) => !known.has(table));
@@ -31,6 +31,13 @@ export function tableCache(): TableCache {
       known.set(table, rows);
       return rows;
     });
+  };
+  // A caller waits for the one before it, which may be reading the same tables.
+  let reading: Promise<unknown> = Promise.resolve();
+  return (names, limit) => {
+    const result = reading.then(() => read(names, limit));
+    reading = result.catch(() => undefined);
+    return result;
   };
 }
 

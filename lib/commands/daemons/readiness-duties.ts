@@ -1,11 +1,12 @@
 import { uptimeSeconds } from '../../host/clock';
 import { withLockOrTimeout } from '../../host/lock';
 import { bootId, locks } from '../../host/run-state';
+import { fact, requiredValue } from '../../inspection/fact';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
 import { loadCached, saveCached } from '../../readiness/cache';
 import { refreshReport } from '../../readiness/comparison/refresh';
-import { readStateIds } from '../../readiness/comparison/report';
+import { readStateIds, type StateIds } from '../../readiness/comparison/report';
 import { needsRetest, readVerdicts, staleSeconds, type Verdict, withdrawReadiness } from '../../readiness/messages';
 import { type Answer, askNodes, type Occasion } from '../../readiness/questions';
 import { learnGeneration } from '../../resources/shared-data/generation';
@@ -30,37 +31,38 @@ export async function reportAndTest(
 ): Promise<Answer<'report'>> {
   const untested = { isTested: false };
   if (!isSetUp()) return untested;
+  const report = fact(() => refreshReport(occasion, deadline));
   const testIfDue = async () => {
     const knewNewerData = await learnGeneration();
-    if (occasion === 'timer') await succeeds(refreshReport(occasion, deadline));
+    if (occasion === 'timer') await report();
     const last = [...(await readVerdicts(deadline)).values()].find(({ boot }) => boot === bootId());
     const isDue = async () => isReadinessTestDue(last, await readStateIds(deadline), uptimeSeconds());
     if (occasion === 'timer' && !knewNewerData && !(await isDue())) return untested;
     const checks = await import('../check/inspect.js');
-    return (await import('../../readiness/test.js')).testReadiness(checks, last, occasion, say, deadline);
+    const { testReadiness } = await import('../../readiness/test.js');
+    return testReadiness(checks, { last, occasion, report }, say, deadline);
   };
   const answer = dataSetInUse() ? untested : await withLockOrTimeout(locks.readinessTest, deadline, testIfDue);
-  if (!answer.isTested && (occasion !== 'timer' || dataSetInUse())) await refreshReport(occasion, deadline);
+  if (!answer.isTested && (occasion !== 'timer' || dataSetInUse())) requiredValue(await report());
   return answer;
 }
 
-/** `stateIds` are those of this node and the active one. */
-export function isReadinessTestDue(last: Verdict | undefined, stateIds: readonly string[], uptime: number): boolean {
-  if (!last || needsRetest(last) || !covers(last, stateIds)) return true;
+export function isReadinessTestDue(last: Verdict | undefined, stateIds: StateIds, uptime: number): boolean {
+  if (!last || needsRetest(last) || !covers(last, stateIds.own) || !covers(last, stateIds.active)) return true;
   const isSettled = last.reasons.length === 0 && last.activeAt !== undefined;
   return uptime - last.uptime >= periodSeconds[isSettled ? 'ready' : 'notReady'];
 }
 
-function covers(verdict: Verdict, stateIds: readonly string[]): boolean {
-  return stateIds.every((id) => verdict.stateIds.includes(id));
+function covers(verdict: Verdict, stateId: string | undefined): boolean {
+  return stateId === undefined || verdict.stateIds.includes(stateId);
 }
 
 /** On the active node: tells the passive nodes that it has changed since their tests, and marks those that have stopped testing. */
 export async function watchVerdicts(deadline: Deadline): Promise<void> {
-  const [verdicts, stateIds] = await Promise.all([readVerdicts(deadline), readStateIds(deadline)]);
+  const [verdicts, { own }] = await Promise.all([readVerdicts(deadline), readStateIds(deadline)]);
   const others = [...verdicts].filter(([, { boot }]) => boot !== bootId());
   const isSilent = ({ at, activeAt = at }: Verdict) => Date.now() / 1000 - activeAt > staleSeconds;
-  const outdated = others.filter(([, one]) => !isSilent(one) && !covers(one, stateIds)).map(([node]) => node);
+  const outdated = others.filter(([, one]) => !isSilent(one) && !covers(one, own)).map(([node]) => node);
   if (outdated.length > 0) await askNodes(outdated, 'report', { occasion: 'timer' }, deadline.within(noticeMs));
   const silent = others.filter(([, one]) => isSilent(one)).map(([node]) => node);
   if (silent.length > 0) await (await import('../../readiness/answer.js')).markStale(silent, deadline);

@@ -75,10 +75,18 @@ export async function readHeaders(
   return key ? headers : new Map([...headers.keys()].map((node) => [node, 'other-key']));
 }
 
-/** The state ids of this node and of the active one, as far as they have published them. */
-export async function readStateIds(deadline: Deadline): Promise<string[]> {
+/** The state ids of this node and, if it is passive, of the active one, as far as they have published them. */
+export interface StateIds {
+  readonly own: string | undefined;
+  readonly active: string | undefined;
+}
+
+export async function readStateIds(deadline: Deadline): Promise<StateIds> {
   const headers = [...onlyReadable(await readHeaders(reportKey(), deadline)).values()];
-  return headers.filter(({ boot, isActive }) => isActive || boot === bootId()).map(({ stateId }) => stateId);
+  const own = headers.find(({ boot }) => boot === bootId());
+  // A node that has just become passive may not have said so yet.
+  const active = headers.find((header) => header.isActive && header !== own);
+  return { own: own?.stateId, active: active?.stateId };
 }
 
 /** Like readPublishedListing. A large listing takes a process for each of its many pages, so a copy is kept until its digest changes. */

@@ -23,7 +23,8 @@ test('a program that times out leaves a readiness fact unknown, and one that fai
   });
   const exchanged = { activeNode: 'mn2', needs, blocked: [], clockAhead: 0 };
   const settings = { directory: '/shared/xcat', attachments: [] };
-  const within = (ms: number) => readinessFactQueries(exchanged as never, cluster, settings as never, Deadline.in(ms));
+  const within = (ms: number) =>
+    readinessFactQueries(async () => exchanged as never, cluster, settings as never, Deadline.in(ms));
   for (const name of ['programFaults', 'missingLocales', 'mountNeeds', 'webServerError', 'webFaults'])
     t.match(await within(50)[name](), { why: /timed out/ }, name);
 

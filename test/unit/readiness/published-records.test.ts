@@ -46,7 +46,12 @@ test('ldd is not run on a program that another user could have placed', async (t
   chmodSync('/tmp/program', 0o755);
   const named = { ...needs, services: [{ ...service, units: [], programs: ['/tmp/program'] }] };
   const exchanged = { activeNode: 'mn2', needs: named, blocked: [], clockAhead: 0 };
-  await readinessFactQueries(exchanged, undefined as never, undefined as never, Deadline.in(60_000)).programFaults();
+  await readinessFactQueries(
+    async () => exchanged,
+    undefined as never,
+    undefined as never,
+    Deadline.in(60_000),
+  ).programFaults();
   t.strictSame(node.changes(), ['ldd /bin/true']);
 });
 

@@ -3,11 +3,11 @@ import { endedOperations } from '../../../lib/cluster/state/history';
 import { allChecks } from '../../../lib/commands/check/inspect';
 import { isReadinessTestDue } from '../../../lib/commands/daemons/readiness-duties';
 import { findingText, problem } from '../../../lib/findings/finding';
+import { minimumClockOffset } from '../../../lib/readiness/ask-active-node';
 import { pendingComparisonResult, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
 import type { Verdict } from '../../../lib/readiness/messages';
 import { publicPorts, type Requirements, unknownRequirements } from '../../../lib/readiness/requirements';
 import { readinessRules } from '../../../lib/readiness/rules';
-import { minimumClockOffset } from '../../../lib/readiness/test';
 import { isExemptFromReporting, judgeReadiness, withoutFailedDrill } from '../../../lib/readiness/verdict';
 import { storage } from '../commands/check/defects/edits';
 import { drbdFacts } from '../commands/check/drbd-samples';
@@ -295,21 +295,21 @@ const good: Verdict = {
 const fault = { id: 'room-here', severity: 'warning', evidence: 'full' } as const;
 
 test('a readiness test is due after its interval, sooner after a fault, and at once after a change of either host', async (t) => {
-  t.ok(isReadinessTestDue(undefined, [], 5));
+  t.ok(isReadinessTestDue(undefined, {}, 5));
   t.same(
-    [1100, 1240].map((uptime) => isReadinessTestDue(good, ['a'], uptime)),
+    [1100, 1240].map((uptime) => isReadinessTestDue(good, { own: 'a' }, uptime)),
     [false, true],
   );
   t.same(
-    [1010, 1100].map((uptime) => isReadinessTestDue({ ...good, reasons: [fault] }, [], uptime)),
+    [1010, 1100].map((uptime) => isReadinessTestDue({ ...good, reasons: [fault] }, {}, uptime)),
     [false, true],
   );
-  t.ok(isReadinessTestDue(good, ['a', 'new'], 1001));
+  t.ok(isReadinessTestDue(good, { own: 'a', active: 'new' }, 1001));
 });
 
 test('an incomplete comparison is repeated at once, and becomes a fault if it lasts', async (t) => {
-  t.ok(isReadinessTestDue({ ...good, isCompared: false }, ['a'], 1001));
-  t.notOk(isReadinessTestDue({ ...good, isCompared: false, reasons: [fault] }, ['a'], 1001));
+  t.ok(isReadinessTestDue({ ...good, isCompared: false }, { own: 'a' }, 1001));
+  t.notOk(isReadinessTestDue({ ...good, isCompared: false, reasons: [fault] }, { own: 'a' }, 1001));
   const pending = ['mn2 has not listed its files'];
   const first = pendingComparisonResult(pending, 1000);
   t.same(first, { since: 1000, reasons: [], remarks: [`the hosts are not compared yet: ${pending}`] });

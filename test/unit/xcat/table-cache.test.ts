@@ -56,3 +56,9 @@ test('xcatd is asked for a table that the database has not given whole', async (
     await t.rejects(cacheWith(t, stored, 'hosts').read('hosts'), /xcatd has not answered/, name);
   }
 });
+
+test('callers that overlap do not read a table twice', async (t) => {
+  const { calls, read } = cacheWith(t, site + hosts);
+  await Promise.all([read('hosts'), read('hosts')]);
+  t.strictSame(calls, ['xcatd: site', 'database: site hosts']);
+});
