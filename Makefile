@@ -231,7 +231,7 @@ demo: ## set up a real cluster, move the management node and cut its power (RECO
 	@$(MAKE) --no-print-directory build/js/.stamp trees > build/demo.log 2>&1 || { cat build/demo.log >&2; exit 1; }
 	@RECORD=$(RECORD) node build/js/test/demo/demo.js
 
-bench: build/js/.stamp trees ## compare monitors, takeovers and a boot storm with the stock agents (PART=quick-start,monitors,comparison,verdicts,takeover,hosts,files,shell,storm,flush,tables,backup,adoption,disk, NODES=1,10000, ROUNDS=3, STOCK=no, TIMINGS=lab|site, DATABASE=, LAB_XCAT=)
+bench: build/js/.stamp trees ## compare monitors, takeovers and a boot storm with the stock agents (PART=quick-start,monitors,comparison,verdicts,status,takeover,hosts,files,shell,storm,flush,tables,backup,adoption,disk, NODES=1,10000, ROUNDS=3, STOCK=no, TIMINGS=lab|site, DATABASE=, LAB_XCAT=)
 	PART=$(PART) NODES=$(NODES) ROUNDS=$(ROUNDS) STOCK=$(STOCK) TIMINGS=$(TIMINGS) node build/js/test/bench/bench.js
 
 campaign: build/js/.stamp trees ## inject random faults into a live pair (COUNT=150, PAIRS=1, SEED=, ONLY=number, DATABASE=, ATTACH=bind|symlink, LAB_XCAT=)

@@ -21,6 +21,7 @@ import { measureIncidents } from './quick-start';
 import { type Incident, quickStartReport } from './quick-start-report';
 import { bothSides, type Report, type Takeover, takeoverReport } from './results';
 import { natural, oneOf } from './settings';
+import { measureStatus } from './status';
 import { defineStormNodes, measureStorms } from './storm';
 import { allTimings, type Storm, stormReport } from './storm-report';
 import { measureTableRestore } from './tables';
@@ -42,6 +43,7 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
           'monitors',
           'comparison',
           'verdicts',
+          'status',
           'takeover',
           'hosts',
           'files',
@@ -144,6 +146,9 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   }
   if (parts.includes('verdicts')) {
     await onPair(labPair, async ({ site }) => note(await measureVerdicts(site, extent.rounds)));
+  }
+  if (parts.includes('status')) {
+    await onPair(labPair, async ({ site }) => note(await measureStatus(site, extent)));
   }
   // On a pair of its own: the added lines stay in the history of /etc/hosts, which each later takeover of our group would read.
   if (parts.includes('hosts')) {
