@@ -10,19 +10,26 @@ import { type Device, type DeviceProperties, isSbd, readDevices } from '../../pa
 const timeoutMs = 20_000;
 
 /** The traits of a device, as far as this node can find them out; undefined where it does not have the agent. @throws Failure `command-failed`. */
-export async function inspectDevice(device: Pick<Device, 'agent' | 'params'>): Promise<DeviceProperties | undefined> {
-  const result = await run('stonith_admin', ['--metadata', '--agent', device.agent], { timeoutMs });
-  if (result.code === undefined && !result.missing) throw new Failure('command-failed', failureText(result));
-  if (result.code !== 0) return undefined;
-  const traits = await parseMetadata(result.stdout);
-  return { ...traits, msgwaitMs: isSbd(device) ? await msgwaitOf(device.params) : undefined };
+export async function inspectDevice(
+  device: Pick<Device, 'agent' | 'params'>,
+  ofAgent = inspectAgent(device.agent),
+): Promise<DeviceProperties | undefined> {
+  const traits = await ofAgent;
+  return traits && { ...traits, msgwaitMs: isSbd(device) ? await msgwaitOf(device.params) : undefined };
 }
 
-/** The traits of the cluster's devices, by their ids; undefined where they are not known. */
+async function inspectAgent(agent: string): Promise<DeviceProperties | undefined> {
+  const result = await run('stonith_admin', ['--metadata', '--agent', agent], { timeoutMs });
+  if (result.code === undefined && !result.missing) throw new Failure('command-failed', failureText(result));
+  return result.code === 0 ? parseMetadata(result.stdout) : undefined;
+}
+
+/** The traits of the cluster's devices, by their ids; undefined where they are not known. Each agent is asked once. */
 export async function inspectDevices(cib: Cib): Promise<Record<string, DeviceProperties | undefined>> {
   const devices = readDevices(cib).filter(({ kind }) => kind === 'power' || kind === 'storage');
-  const entries = devices.map(async (device) => [device.id, await inspectDevice(device).catch(() => undefined)]);
-  return Object.fromEntries(await Promise.all(entries));
+  const agents = new Map([...new Set(devices.map(({ agent }) => agent))].map((agent) => [agent, inspectAgent(agent)]));
+  const inspect = (device: Device) => inspectDevice(device, agents.get(device.agent)).catch(() => undefined);
+  return Object.fromEntries(await Promise.all(devices.map(async (device) => [device.id, await inspect(device)])));
 }
 
 /** An agent that cuts off storage marks its "on" as automatic. If the target has to run that action itself, the device provides unfencing. */
