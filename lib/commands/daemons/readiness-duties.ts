@@ -9,6 +9,7 @@ import { refreshReport } from '../../readiness/comparison/refresh';
 import { readStateIds, type StateIds } from '../../readiness/comparison/report';
 import { needsRetest, readVerdicts, staleSeconds, type Verdict, withdrawReadiness } from '../../readiness/messages';
 import { type Answer, askNodes, type Occasion } from '../../readiness/questions';
+import { isAnyStartRunning } from '../../resources/services/started-services';
 import { learnGeneration } from '../../resources/shared-data/generation';
 import { dataSetInUse } from '../../xcat/attached-data';
 import { isSetUp } from '../../xcat/records/local-data-set';
@@ -30,7 +31,8 @@ export async function reportAndTest(
   deadline: Deadline,
 ): Promise<Answer<'report'>> {
   const untested = { isTested: false };
-  if (!isSetUp()) return untested;
+  // A listing would compete with a takeover, which ends by restarting the timer.
+  if (!isSetUp() || (occasion === 'timer' && isAnyStartRunning())) return untested;
   const report = fact(() => refreshReport(occasion, deadline));
   const testIfDue = async () => {
     const knewNewerData = await learnGeneration();

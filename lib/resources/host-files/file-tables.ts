@@ -3,13 +3,13 @@ import { uptimeSeconds } from '../../host/clock';
 import { changeStamp } from '../../host/files/fingerprint';
 import { dropState, loadState, recordFile, runFiles, runRecords, storeState } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
-import { tryCall } from '../../ocf/failure';
+import { succeeds, tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
-import { type Row, readTable } from '../../xcat/client';
+import type { Row } from '../../xcat/client';
 import { pathRows, tablesWithPaths } from '../../xcat/files/table-files';
 import type { TableRows } from '../../xcat/references/rows';
 
-// The active node's copy of the rows that name files. Reading all those tables takes seconds, so xCAT marks the ones that it changes
+// The active node's copy of the rows that name files. Reading those tables is slow at a large site, so xCAT marks the ones that it changes
 // (services/xcatd/files-hook.ts).
 
 /** The policy table names the users. */
@@ -67,13 +67,18 @@ export function agedTables(): string[] {
   return fileTables.filter((table) => uptimeSeconds() - (tables[table]?.uptime ?? -Infinity) >= maxAgeSeconds);
 }
 
-/** Reads tables into the copy, one request at a time. What was read before a failure is kept. @throws as readTable. */
+/** Reads tables into the copy. What was read before a failure is kept. @throws as readTable. */
 export async function copyFileTables(names: readonly string[], deadline: Deadline): Promise<void> {
+  if (names.length === 0) return;
+  const marks = names.map((table) => [table, markOf(table)] as const);
+  const readTables = (await import('../../xcat/table-cache.js')).tableCache();
   const read: Record<string, TableCopy> = {};
+  // After a takeover all are due, and a request for each would keep xcatd busy just when its clients return.
+  await succeeds(readTables(names, () => deadline));
   try {
-    for (const table of names) {
-      const mark = markOf(table);
-      read[table] = { rows: pathRows(table, await readTable(table, deadline)), mark, uptime: uptimeSeconds() };
+    for (const [table, mark] of marks) {
+      const rows = (await readTables([table], () => deadline))[table] ?? [];
+      read[table] = { rows: pathRows(table, rows), mark, uptime: uptimeSeconds() };
     }
   } finally {
     const copy = loadCopy();
