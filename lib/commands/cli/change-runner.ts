@@ -179,9 +179,11 @@ export class ChangeRunner {
     const unseen = process.stderr.isTTY ? [] : warnings;
     const lines = unseen.map((one) => formatMessage(toObservation(one), 'warning: ', session.stderr));
     const answer = await session.confirm(lines.join('') + plan + question);
-    if (answer === 'no') throw new Refusal(['not confirmed: nothing was changed']);
+    // A command may ask again after its first change.
+    const outcome = this.hasBegun ? '' : ': nothing was changed';
+    if (answer === 'no') throw new Refusal([`not confirmed${outcome}`]);
     if (answer === 'unanswered')
-      throw new Refusal([`no answer in ${answerMinutes} minutes: nothing was changed; to run unattended, add --yes`]);
+      throw new Refusal([`no answer in ${answerMinutes} minutes${outcome}; to run unattended, add --yes`]);
   }
 
   private async waitForRequests({ awaitsRequests }: PlannedChange): Promise<void> {

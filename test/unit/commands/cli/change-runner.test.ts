@@ -129,6 +129,14 @@ for (const [answer, code, stdout] of [
   });
 }
 
+test('a no to a question after an earlier change does not claim that nothing was changed', async (t) => {
+  const command = start(t, onTerminal('second'));
+  command.child.stdin.write('n\n');
+  const { stdout } = await command.finish();
+  t.match(stdout, 'not confirmed');
+  t.notMatch(stdout, 'nothing was changed');
+});
+
 test('a question that nobody answers in five minutes is a no, and the message names --yes', async (t) => {
   const command = start(t, onTerminal('hurried'));
   // Node discards the output of a child that ends before anything reads it.

@@ -51,6 +51,7 @@ async function command(driver: ChangeRunner): Promise<void> {
   if (words.includes('slow-plan')) await waitUntil(() => existsSync(go), Deadline.in(limitMs));
   // More than any pipe or terminal buffers.
   if (words.includes('flood')) driver.session.stdout.write(`${'x'.repeat(2_000_000)}\n`);
+  if (words.includes('second')) await driver.carryOut({ name: 'the first change', plan: '', run: async () => {} });
   await driver.carryOut({
     name: 'the test',
     plan: 'the plan\n',
