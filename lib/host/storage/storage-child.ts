@@ -11,8 +11,8 @@ import {
   readFileSync,
   realpathSync,
   renameSync,
-  rmSync,
   statSync,
+  unlinkSync,
   utimesSync,
   writeSync,
 } from 'node:fs';
@@ -77,14 +77,14 @@ function write({ directory, path, text, keepsTime }: NewText, expired: () => boo
   const flags = flagsFor(dirname(path));
   // The NFS client goes on retrying a delayed rename after its process was killed. So any delay has to come before it.
   if (old?.isFile()) openAndClose(path, flags);
-  rmSync(temporary, { force: true });
+  removeFile(temporary);
   try {
     writeDurably(temporary, text, old?.mode ?? 0o600, old, flags);
     if (keepsTime && old) utimesSync(temporary, old.atime, old.mtime);
     requireFresh(expired);
     renameSync(temporary, path);
   } catch (error) {
-    rmSync(temporary, { force: true });
+    removeFile(temporary);
     if (!old || !['ENOSPC', 'EDQUOT'].includes(errnoName(error) ?? '')) throw error;
     requireFresh(expired);
     overwrite(path, encodeLossless(text), error);
@@ -120,6 +120,11 @@ function overwrite(path: string, bytes: Buffer, noRoom: unknown): void {
   } finally {
     closeSync(file);
   }
+}
+
+/** Bun's rmSync reports most errors as EFAULT, also the EIO of a dead disk. */
+function removeFile(path: string): void {
+  tryCall(() => unlinkSync(path), 'ENOENT');
 }
 
 function requireFresh(expired: () => boolean): void {
@@ -169,11 +174,11 @@ function recall(top: string): void {
 function probe(directory: string): void {
   const marker = join(directory, `.probe-${thisNode()}`);
   const text = crypto.randomUUID();
-  rmSync(marker, { force: true });
+  removeFile(marker);
   try {
     writeDurably(marker, text, 0o600);
     if (readFileSync(marker, 'utf8') !== text) throw new Error(`${marker} reads back differently than it was written`);
   } finally {
-    rmSync(marker, { force: true });
+    removeFile(marker);
   }
 }

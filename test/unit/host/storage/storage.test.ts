@@ -163,6 +163,10 @@ test('the probe leaves nothing behind, and says why when it cannot write', async
   t.match(serve({ op: 'probe', directory: join(shared, 'absent') }), { error: /ENOENT/ });
 });
 
+test('the probe reports the error of unlink, which Bun does not garble as that of rm', async (t) => {
+  t.match(serve({ op: 'probe', directory: join(fixture(t), 'file') }), { error: /^ENOTDIR.*unlink/ });
+});
+
 test('a malformed request is answered with an error', async (t) => {
   t.match(JSON.parse(serveStorageRequest('not JSON')), { error: /JSON/ });
 });
