@@ -89,7 +89,8 @@ test('for a disk that cannot be mounted, status names the last backup and its ho
   t.comment(text);
   t.match(text, /cannot be mounted; the last backup is\s+\/var\/backups\/xcat\/\S+\s+on\s+mn2/);
   const [command = ''] = /xcatha-setup restore .*/.exec(text) ?? [];
-  const { stdout, stderr } = await mn2.exec(['sh', '-c', command], limit);
-  t.comment(stdout + stderr);
-  t.match(stdout + stderr, directory, 'the printed command finds the backup, and turns to the storage');
+  // A new disk may have the name of the lost one.
+  await sh(mn2, `blockdev --setrw ${SanDisk.path}; mkfs.ext4 -qF ${SanDisk.path}`);
+  const plan = await mn2.exec(['sh', '-c', command.replace('NEW', SanDisk.path)], limit);
+  t.match(plan, { code: 0, stdout: `${directory} is on ${SanDisk.path}` }, 'the printed command plans the restore');
 });

@@ -94,15 +94,17 @@ export function failedBackupFinding({ at, node, reason, directory }: FailedBacku
   return warning(evidence, remedy`${advice}; to make one now, run on the active node: ${{ command }}`);
 }
 
-/** For shared storage that does not start. The hosts' own disks have the backups. */
-export function lostStorageFinding(last: LastBackup | undefined): Finding {
+/** For shared storage that does not start. The hosts' own disks have the backups. `isDisk`: a restore can replace it with --device. */
+export function lostStorageFinding(last: LastBackup | undefined, isDisk: boolean): Finding {
   const evidence = 'the shared storage cannot be mounted';
   if (!last)
     return warning(`${evidence}, and the cluster knows of no backup`, 'check its connection and its file system');
-  const plan = { command: `xcatha-setup restore ${shellWord(last.path)} --dry-run`, host: last.node };
+  const command = `xcatha-setup restore ${shellWord(last.path)}${isDisk ? ' --device NEW' : ''} --dry-run`;
+  const first = isDisk ? 'make a file system on a new disk NEW, and ' : '';
+  const plan = { command, host: last.node };
   return warning(
     `${evidence}; the last backup is ${last.path} on ${last.node}`,
-    remedy`check its connection and its file system; if its data is lost, see what a restore needs ${plan}`,
+    remedy`check its connection and its file system; if its data is lost, ${first}see what a restore needs ${plan}`,
   );
 }
 

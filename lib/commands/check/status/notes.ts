@@ -1,5 +1,7 @@
+import { filesystemId } from '../../../cluster/configuration/model';
 import { type FencingGap, fencingGap } from '../../../cluster/fencing/gaps';
 import { storageIds } from '../../../cluster/state/dependencies';
+import { deviceToGuard, filesystemAboveDisk } from '../../../cluster/state/disk';
 import { groupFailures, isDegradedBy } from '../../../cluster/state/failures';
 import { type MoveConstraint, movesInEffect } from '../../../cluster/state/group';
 import { ungroupedResourceIds } from '../../../cluster/state/missing';
@@ -93,7 +95,7 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
     resources.length > 0 ? shutdownLockFinding(cluster.cib) : undefined,
     ...unitFindings(cluster),
     ...stopped,
-    ...(isStorageGivenUp(cluster, found) ? [lostStorageFinding(found.lastBackup)] : []),
+    ...(isStorageGivenUp(cluster, found) ? [lostStorageFinding(found.lastBackup, isDiskReplaceable(cluster))] : []),
     ...withoutRepeats(moves, stopped),
     stuck,
     ...storageNotes(cluster, stuck ? [stuck] : stopped),
@@ -140,6 +142,11 @@ function isStorageGivenUp(cluster: Cluster, { startForecast }: StatusFacts): boo
   const isOfStorage = ({ resource, task }: FailedAction) => task === 'start' && ids.includes(resource);
   const isDown = cluster.situation.resources.every(({ nodes }) => nodes.length === 0);
   return isDown && groupFailures(cluster).failed.some(isOfStorage) && isStoppedByFailures(cluster, startForecast);
+}
+
+/** Whether `restore --device` applies. */
+function isDiskReplaceable({ cib }: Cluster): boolean {
+  return deviceToGuard(cib) !== undefined && filesystemAboveDisk(cib) === filesystemId;
 }
 
 /** Why no node can take over from the active one, apart from what has been `said`. */
