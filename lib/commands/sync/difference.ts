@@ -9,7 +9,7 @@ import type { Entry } from './host';
 
 const shownLines = 40;
 /** A password has no shape, so a line is hidden if it has a word, an option or a hash that may come with one. */
-const mayHoldPassword = /pass|pwd|pw\b|secret|token|community|om(my|pg)sql|\s-[pu]|:(\$\w+\$|\{SHA\})/i;
+const mayHoldPassword = /pass(?!ive|through)|pwd|pw\b|secret|token|community|om(my|pg)sql|\s-[pu]|:(\$\w+\$|\{SHA\})/i;
 const yesOrNoSetting = /^.\s*\w+[\s=]+(yes|no)\s*$/i;
 /** Any argument in a crontab may be a password. */
 const crontabs = /^\/(etc|var\/spool)\/(ana)?cron/;

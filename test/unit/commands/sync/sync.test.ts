@@ -66,6 +66,14 @@ test('the plan shows no secret', async (t) => {
   t.match(text, '+PasswordAuthentication no');
 });
 
+test('the plan shows a line in which "pass" is part of another word', async (t) => {
+  const harmless = ['Passive=1', 'iommu.passthrough=1'];
+  const hosts = syncHosts(t, { '/srv/settings': [...harmless, 'passive_pass hunter2', 'rootpass hunter2'].join('\n') });
+  const { text } = await hosts.plan('mn1');
+  for (const line of harmless) t.match(text, `+${line}\n`);
+  t.notMatch(text, 'hunter2');
+});
+
 test('the plan shows no line of a crontab', async (t) => {
   const hosts = syncHosts(t, { '/etc/cron.d/site': '0 3 * * * root report hunter2\n' });
   const { text } = await hosts.plan('mn1', ['/etc/cron.d/site']);
