@@ -6,7 +6,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { referencedFiles } from '../../xcat/files/includes';
 import { foreignMounts, type UsedFile } from '../../xcat/files/table-files';
-import { homeDirectories, policyUsers } from '../../xcat/files/users';
+import { hasHostCredentials, homeDirectories, policyUsers } from '../../xcat/files/users';
 import { xcatRoot } from '../../xcat/layout';
 import type { TableRows } from '../../xcat/references/rows';
 import { copiedFileTables, fileTables } from './file-tables';
@@ -65,8 +65,7 @@ async function credentialPaths(tables: TableRows, skipped: readonly string[], de
     deadline,
   );
   return [...local, ...others].flatMap(([user, home]): UsedPath[] => {
-    // xcatconfig makes this account and its credentials on each host, and no console server uses them.
-    if (user === 'conserver' && !named.includes(user)) return [];
+    if (hasHostCredentials(user, named)) return [];
     const path = tryCall(() => join(realPath(home, '/', skipped) ?? '', '.xcat'));
     if (!path?.startsWith('/') || isBelow(path, skipped)) return [];
     return named.includes(user) || tryCall(() => entryExists(path)) ? [{ path, use: 'credentials' }] : [];

@@ -38,10 +38,16 @@ export async function credentialHomes(
   const named = policyUsers(tables);
   const users = new Set([...named, ...Object.keys(localAccounts().users)]);
   const homes = [...(await homesOf([...users], warn))].filter(([user, home]) => {
+    if (hasHostCredentials(user, named)) return false;
     const credentials = join(home, '.xcat');
     return home !== '/root' && (leadsIntoAny(credentials, foreign) ? named.includes(user) : existsSync(credentials));
   });
   return Object.fromEntries(homes);
+}
+
+/** xcatconfig makes the account conserver and its credentials on each host. No console server uses them, unless a rule has `named` it. */
+export function hasHostCredentials(user: string, named: readonly string[]): boolean {
+  return user === 'conserver' && !named.includes(user);
 }
 
 /** The non-root names that the policy table allows. They include host names, which have no account and so no credentials. */
