@@ -130,7 +130,9 @@ export class Merge {
     if (isOutdated && !saved.isSystem) {
       this.taken.add(name);
     } else if (name === rootPassword) {
-      if (!this.isAgreed(saved)) this.report(name, 'system', 'root has a password that the management node never had');
+      // After a restore, the saved accounts do not know the passwords that were set since the backup.
+      const reason = 'root has another password on this host than on the management node';
+      if (!this.isAgreed(saved)) this.report(name, 'system', reason);
     } else {
       const kind = saved.isSystem && (!own || isSystemAccount(own, saved)) ? 'system' : 'clash';
       const here = own ? `has ${idText(own)}` : 'is missing';

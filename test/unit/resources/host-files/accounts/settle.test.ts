@@ -280,6 +280,18 @@ test('an unknown password of root is never replaced', async (t) => {
   t.equal(a.password('root'), 'of b');
 });
 
+test('after a restore, root keeps a newer password, and the conflict does not call it unknown', async (t) => {
+  const { pair, a } = await newPair(t);
+  const backup = pair.saved;
+  a.setPassword('root', 'newer');
+  await pair.settle(a);
+  pair.saved = backup;
+  pair.last = undefined;
+  const reason = 'root has another password on this host than on the management node';
+  t.match(await pair.settle(a), [{ name: 'user:root', reason }]);
+  t.equal(a.password('root'), 'newer');
+});
+
 test('an ignored account does not move, and is not taken for deleted when it is no longer ignored', async (t) => {
   const { pair, a, b } = await newPair(t);
   a.addUser('carol', 1003, 10);
