@@ -180,6 +180,8 @@ test("the guide's command moves the pair to the new disk, with what was written 
 
 test('the pair stays on the new disk through a move, further runs and an outdated configuration file', async (t) => {
   await site.defineComputeNode(mn1, 'cn4', 14);
+  // Otherwise the next run has that account to record.
+  await sh(mn1, 'userdel erin');
   t.match(await change(mn1, newPath), { code: 0, stdout: /nothing to do/ });
   await site.move('mn2');
   t.ok(await isReadOnly(mn1, newPath));
