@@ -1,6 +1,6 @@
 import { isActive } from '../host/programs/units';
 import { type Fact, valueIfKnown } from '../inspection/fact';
-import type { Cluster } from '../inspection/facts/cluster';
+import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
 import { simulateNodeLoss } from '../inspection/placement/simulation';
 import { Deadline } from '../ocf/deadline';
 import { compareTimer } from './comparison/refresh';
@@ -16,20 +16,15 @@ const toolMs = 15_000;
 /** By node, its answer to the question `report`. */
 export type ReportAnswers = ReadonlyMap<string, Fact<Answer<'report'>>>;
 
-/**
- * Has every node that is set up and online publish its report, and its verdict if it is passive. Just after its set-up or its boot, a node
- * has published nothing, and is asked only if `recordedNodes` names it. @throws Failure as runOk.
- */
-export async function askForReports(
-  { node: own, situation: { nodes, activeNode } }: Cluster,
-  occasion: Occasion,
-  recordedNodes: () => Promise<readonly string[]> = async () => [],
-): Promise<ReportAnswers> {
+/** Has every node that is set up and online publish its report, and its verdict if it is passive. @throws Failure as runOk. */
+export async function askForReports(cluster: Cluster, occasion: Occasion): Promise<ReportAnswers> {
+  const { nodes, activeNode } = cluster.situation;
   const headers = await readHeaders(reportKey(), Deadline.in(toolMs));
-  const passive = nodes.filter(({ name, online }) => online && name !== activeNode).map(({ name }) => name);
-  const isKnown = (name: string) => name === own || headers.has(name);
-  const recorded = passive.every(isKnown) ? [] : await recordedNodes();
-  const others = passive.filter((name) => isKnown(name) || recorded.includes(name));
+  // Just after its set-up or its boot, a passive node has published nothing.
+  const setUp = [cluster.node, ...headers.keys(), ...passiveNodes(cluster)];
+  const others = nodes
+    .filter(({ name, online }) => online && name !== activeNode && setUp.includes(name))
+    .map(({ name }) => name);
   const deadline = Deadline.in(reportMs[occasion]);
   const answers = await askNodes(others, 'report', { occasion }, deadline);
   if (activeNode === undefined || [...answers.values()].some((one) => valueIfKnown(one)?.isActiveListed))

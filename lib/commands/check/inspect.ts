@@ -105,8 +105,7 @@ export async function gatherSiteFacts(): Promise<CheckFacts> {
 /** What the nodes publish, once they have been asked to bring it up to date. */
 async function gatherPublishedFacts(site: FactQueries) {
   const cluster = valueIfKnown(await site.cluster());
-  const recorded = async () => valueIfKnown(await site.storage())?.records.map(({ node }) => node) ?? [];
-  const ask = () => (cluster && isSetUp() ? askForReports(cluster, 'check', recorded) : Promise.resolve(undefined));
+  const ask = () => (cluster && isSetUp() ? askForReports(cluster, 'check') : Promise.resolve(undefined));
   const answers = await trackWait('the reports of the nodes', ask).catch(() => undefined);
   const deadline = Deadline.in(gatherTimeoutMs);
   const { descriptions } = hostFactQueries(site, deadline);
