@@ -7,7 +7,7 @@ import { onInterrupt } from '../lab/interrupt';
 import { projectRoot } from '../lab/paths';
 import { type Adoption, adopters, adoptionReport, measureAdoption } from './adoption';
 import { measureBackup } from './backup';
-import { measureComparison } from './comparison';
+import { installLastRelease, measureComparison, prepareComparison } from './comparison';
 import { busyCores, describeCommit, describeHardware, describeSoftware } from './environment';
 import { measureFlushing } from './flushing';
 import { measureForgottenShell } from './forgotten-shell';
@@ -73,13 +73,13 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   const commit = describeCommit();
   const reports: Report[] = [];
   const onPair = async (
-    { choices, setUp }: Recipe,
+    { choices, setUp, labName = 'bench' }: Recipe,
     measure: (pair: Pair) => Promise<void>,
     prepare?: (site: Site) => Promise<unknown>,
   ) => {
     const busy = await busyCores();
     if (busy > 0.25) say(`${busy.toFixed(1)} cores are busy: other work on this machine distorts the results`);
-    const site = await Site.fresh('bench', say, { engine, ...choices });
+    const site = await Site.fresh(labName, say, { engine, ...choices });
     try {
       await prepare?.(site);
       const pair = await setUp(site);
@@ -142,7 +142,11 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   }
   // On a pair of its own: the hosts would keep the long list of files for minutes, which would slow the first takeovers.
   if (parts.includes('comparison')) {
-    await onPair(labPair, async ({ site }) => note(await measureComparison(site)));
+    const lastReleasePair = { ...labPair, choices: { withoutXcatha: true }, labName: 'bench-last' };
+    const prepareLast = (site: Site) => installLastRelease(site).then(() => prepareComparison(site));
+    const besideLast = (ours: Pair) =>
+      onPair(lastReleasePair, async (last) => note(await measureComparison(ours.site, last.site)), prepareLast);
+    await onPair(labPair, besideLast, prepareComparison);
   }
   if (parts.includes('verdicts')) {
     await onPair(labPair, async ({ site }) => note(await measureVerdicts(site, extent.rounds)));

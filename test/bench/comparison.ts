@@ -1,11 +1,16 @@
+import { copyFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stateDirectory } from '../../lib/readiness/cache';
 import type { ScanCache } from '../../lib/readiness/comparison/scan';
 import type { Site } from '../cluster/support/site';
+import { install } from '../cluster/upgrade/steps';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { limit } from './groups';
+import { lastRelease, releasePackage } from '../packaging/releases';
+import { limit, whereStarted } from './groups';
 import { markdownTable } from './markdown';
+import { isFailure, judge, judgementCells, judgementColumns } from './ratio';
 import { type Report, thousands } from './results';
 
 const files = 50_000;
@@ -14,9 +19,8 @@ const directory = '/opt/xcat/share/bench';
 const periodMs = 920_000;
 /** Until both hosts have published the new files, and the tests that this causes are over. */
 const settleMs = 60_000;
-/** By column, the units whose time it adds up. */
-const columns = { comparison: ['xcatha-compare', 'xcatha-answer'], others: ['xcatha-retry', 'xcatha-nightly-backup'] };
-const aimPercent = 1;
+/** By slice, the units whose time it adds up. The comparison includes the readiness test. */
+const slices = { comparison: ['xcatha-compare', 'xcatha-answer'], others: ['xcatha-retry', 'xcatha-nightly-backup'] };
 
 const createFiles = `
 import os
@@ -26,40 +30,68 @@ for number in range(${files}):
         print(number, file=file)
 `;
 
-/** The share of a core that the timers and the responder take while nothing changes. The comparison includes the readiness test. */
-export async function measureComparison({ lab }: Site): Promise<Report> {
-  const rows = await Promise.all(
-    lab.nodes.map(async (node) => {
-      const shares = (await percentsOfCore(node)).map((percent) => `${percent.toFixed(1)}%`);
-      return [node.name, ...shares, `${aimPercent}%`];
-    }),
-  );
-  const table = markdownTable('lrrr', ['node', 'comparison', 'other timers', 'aim for the comparison'], rows);
-  return { text: `### The share of a core, with ${thousands(files)} unchanged files\n\n${table}`, passed: true };
+/** For both pairs, before their set-up. */
+export async function prepareComparison({ lab }: Site): Promise<void> {
+  for (const node of lab.nodes) {
+    // Unlike a service, a slice keeps its account between the runs.
+    for (const [slice, units] of Object.entries(slices))
+      for (const unit of units)
+        await node.writeFile(`/run/systemd/system/${unit}.service.d/bench.conf`, `[Service]\nSlice=${slice}.slice\n`);
+    await node.run(['systemctl', 'daemon-reload']);
+    await node.run(['python3', '-c', createFiles], { timeoutMs: limit });
+  }
 }
 
-async function percentsOfCore(node: LabNode): Promise<number[]> {
-  // Unlike a service, a slice keeps its account between the runs.
-  for (const [slice, units] of Object.entries(columns))
-    for (const unit of units)
-      await node.writeFile(`/run/systemd/system/${unit}.service.d/bench.conf`, `[Service]\nSlice=${slice}.slice\n`);
-  await node.run(['systemctl', 'daemon-reload']);
-  await node.run(['python3', '-c', createFiles], { timeoutMs: limit });
-  await waitUntil(() => hasReadFiles(node), limit, `xcatha-compare has read the new files on ${node.name}`);
+/** For hosts without xcatha. */
+export async function installLastRelease({ lab }: Site): Promise<void> {
+  copyFileSync(await releasePackage(lastRelease), join(lab.sharedDirectory, 'old.deb'));
+  for (const node of lab.nodes) await install(node, 'old');
+}
+
+/** The share of a core that the timers take while nothing changes. The machine's speed varies, so both pairs are measured at once. */
+export async function measureComparison(ours: Site, last: Site): Promise<Report> {
+  const nodes = [...ours.lab.nodes, ...last.lab.nodes];
+  for (const node of nodes) await waitUntil(() => hasReadFiles(node), limit, `${node.name} has read the new files`);
   await sleep(settleMs);
-  const cpuMs = async (slice: string) =>
-    Number(await node.run(['systemctl', 'show', '--property=CPUUsageNSec', '--value', `${slice}.slice`])) / 1e6;
-  const percentOf = async (slice: string) => {
-    const before = await cpuMs(slice);
-    await sleep(periodMs);
-    const used = (await cpuMs(slice)) - before;
-    if (!(used > 0)) throw new Error(`the CPU time of ${slice}.slice on ${node.name} cannot be read`);
-    return (100 * used) / periodMs;
+  const [shares, lastShares] = await Promise.all([ours, last].map(sharesByRole));
+  const percent = (value: number) => `${value.toFixed(1)}%`;
+  const rows = ['active', 'passive'].map((role, at) => {
+    const judgement = judge([shares[at].all], [lastShares[at].all], 1);
+    const cells = [shares[at], lastShares[at]].flatMap(({ comparison, all }) => [percent(comparison), percent(all)]);
+    return { judgement, cells: [role, ...cells, ...judgementCells(judgement)] };
+  });
+  const table = markdownTable(
+    'lrrrrrrrl',
+    ['node', 'comparison (aim 1%)', 'all timers', `comparison, ${lastRelease}`, 'all timers', ...judgementColumns],
+    rows.map(({ cells }) => cells),
+  );
+  return {
+    text: `### The share of a core, with ${thousands(files)} unchanged files\n\n${table}`,
+    passed: !rows.some(({ judgement }) => isFailure(judgement)),
   };
-  return Promise.all(Object.keys(columns).map(percentOf));
 }
 
-/** New files are read once, when the next listing is due. That may be minutes later, and is not part of the cost of unchanged files. */
+/** Of the active node, and of the passive one. */
+async function sharesByRole(site: Site): Promise<{ comparison: number; all: number }[]> {
+  const active = await whereStarted(site, 'ours');
+  const sharesOf = async (node: LabNode) => {
+    const [comparison, others] = await Promise.all(Object.keys(slices).map((slice) => percentOfCore(node, slice)));
+    return { comparison, all: comparison + others };
+  };
+  return Promise.all([active, site.other(active)].map(sharesOf));
+}
+
+async function percentOfCore(node: LabNode, slice: string): Promise<number> {
+  const cpuMs = async () =>
+    Number(await node.run(['systemctl', 'show', '--property=CPUUsageNSec', '--value', `${slice}.slice`])) / 1e6;
+  const before = await cpuMs();
+  await sleep(periodMs);
+  const used = (await cpuMs()) - before;
+  if (!(used > 0)) throw new Error(`the CPU time of ${slice}.slice on ${node.name} cannot be read`);
+  return (100 * used) / periodMs;
+}
+
+/** The first reading of the files is not part of the cost of unchanged ones. */
 async function hasReadFiles(node: LabNode): Promise<boolean> {
   const { stdout } = await node.exec(['cat', `${stateDirectory}/digests.json`]);
   const { digests = {} }: ScanCache = JSON.parse(stdout || '{}');

@@ -15,6 +15,8 @@ export interface Pair {
 /** The choices for the hosts, and what then makes a pair of them. */
 export interface Recipe {
   readonly choices: SiteChoices;
+  /** For a pair that runs beside another. */
+  readonly labName?: string;
   setUp(site: Site): Promise<Pair>;
 }
 
