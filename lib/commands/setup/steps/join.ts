@@ -10,9 +10,10 @@ import { discardOriginalFiles } from '../../../host/files/original-files';
 import { isActive, startTriggers, stopTrigger } from '../../../host/programs/units';
 import { clearDataSetMembership } from '../../../journal/removal-progress';
 import { Deadline } from '../../../ocf/deadline';
-import { errorText } from '../../../ocf/failure';
+import { errorText, succeeds } from '../../../ocf/failure';
 import { queryNodeGuarantee } from '../../../pacemaker/fencing/node-state';
-import { compareTimer, stopComparing } from '../../../readiness/comparison/refresh';
+import { compareTimer, refreshReport, stopComparing } from '../../../readiness/comparison/refresh';
+import { readHeaders, reportKey } from '../../../readiness/comparison/report';
 import { clearFailedDrill } from '../../../readiness/failed-drill';
 import { release } from '../../../release';
 import {
@@ -94,6 +95,7 @@ export const joinDataSetStep: Step<JoinMemo> = {
     await installCommandGuard();
     // At boot they start together with Pacemaker.
     await startTriggers(timers, Deadline.in(hostOperationMs));
+    if (before) await succeeds(replaceOldReport(node));
   },
 
   async undo({ memo: { record, before, set, relayedFor }, warn }) {
@@ -105,6 +107,12 @@ export const joinDataSetStep: Step<JoinMemo> = {
     if (set === undefined) await endDutiesOfMember();
   },
 };
+
+/** While the report of an earlier release is published, no check asks this node, and an upgrade ends with a check. */
+export async function replaceOldReport(node: string): Promise<void> {
+  const headers = await readHeaders(reportKey(), Deadline.in(hostOperationMs));
+  if (headers.get(node) === 'other-release') await refreshReport('timer');
+}
 
 async function endDutiesOfMember(): Promise<void> {
   removeCommandGuard();
