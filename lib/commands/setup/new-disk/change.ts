@@ -18,6 +18,7 @@ import { updateGuard } from '../../../resources/shared-data/disk-guard';
 import { isSetUp } from '../../../xcat/records/local-data-set';
 import { putNodeRecord } from '../node-records';
 import type { PreparedSetup } from '../setup';
+import { joinPlanApartFromHostFacts } from '../steps/join';
 import { endAbandonedChange } from './abandoned';
 import { type DiskChange, examineNewDisk, hasNewerCopy, requireRestartable } from './preflight';
 
@@ -62,8 +63,8 @@ export async function prepareDiskChange(
     const { device, fstype, mountOptions, ...rest } = options;
     const others = await prepare(rest);
     if ('perform' in others) throw otherChangesRefusal([others]);
-    // The node's record is outdated after every new account or version, and the change does not depend on that.
-    const pending = others.checked.filter(({ step }) => step.id !== 'join');
+    const ofJoin = await joinPlanApartFromHostFacts(others.context);
+    const pending = others.checked.map((one) => (one.step.id === 'join' ? { ...one, finding: ofJoin } : one));
     if (hasWork(pending)) throw otherChangesRefusal(pending);
     return stepOf(await examineNewDisk(others.context, old, wanted), awaitRequests);
   } catch (error) {

@@ -113,6 +113,15 @@ async function endDutiesOfMember(): Promise<void> {
   await stopComparing(Deadline.in(hostOperationMs));
 }
 
+/** What joinDataSetStep has to do, apart from recording the versions, accounts and addresses, which change without any set-up. */
+export function joinPlanApartFromHostFacts(context: SetupContext): Promise<StepPlan> {
+  const { node, versions, accounts, ownAddresses: addresses } = context;
+  const updated = (record: NodeRecord): NodeRecord =>
+    JSON.parse(JSON.stringify({ ...record, ...versions, accounts, addresses }));
+  const records = context.records.map((record) => (record.node === node ? updated(record) : record));
+  return joinDataSetStep.check({ ...context, records });
+}
+
 function recordOf(context: SetupContext): NodeRecord {
   const { node, set, versions, address, filesystem } = context;
   const tuneCluster = context.options.tuneCluster ?? context.records.find((one) => one.node === node)?.tuneCluster;
