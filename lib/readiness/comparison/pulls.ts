@@ -49,11 +49,12 @@ export function findPull(code: string, shared: readonly string[], inputs: Tracke
 }
 
 /**
- * A host that the job works out, as from an argument or a command's output, may be any that it names. A plain variable that it never sets
- * comes from elsewhere, and is no evidence.
+ * A host that the job works out, as from an argument, `read` or a command's output, may be any that it names. A plain variable that it
+ * never sets comes from elsewhere, and is no evidence.
  */
 function possibleHosts(host: string, code: string): string[] {
-  const isWorkedOut = /^[$`]/.test(host) && !/^\$([a-z_]\w*|\{[a-z_]\w*\})$/i.test(host);
+  const [, bare, name = bare] = /^\$(?:([a-z_]\w*)|\{([a-z_]\w*)\})$/i.exec(host) ?? [];
+  const isWorkedOut = name ? new RegExp(`\\bread\\s[^;\\n]*\\b${name}\\b`).test(code) : /^[$`]/.test(host);
   return isWorkedOut ? (code.match(/\w[\w.-]*/g) ?? []) : [host];
 }
 

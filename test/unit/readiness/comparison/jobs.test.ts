@@ -252,6 +252,7 @@ test('a copy from the other host into a shared path is a problem, and the test i
     'ssh mn2 "rsync -a /install mn1:/"',
     'sh /root/pull.sh',
     'sh /root/fetch.sh mn2',
+    'read -r peer <<< mn2 && rsync -a $peer:/install/ /install/',
     'RSYNC_CMD=rsync && $RSYNC_CMD -a mn2:/install/ /install/',
     'PEER=$(hostname | grep -q mn1 && echo mn2 || echo mn1) && rsync -a root@$PEER:/install/ /install/',
     `rsync -a \${PEER:-mn2}:/install/ /install/`,
