@@ -20,8 +20,9 @@ export type ReportAnswers = ReadonlyMap<string, Fact<Answer<'report'>>>;
 export async function askForReports(cluster: Cluster, occasion: Occasion): Promise<ReportAnswers> {
   const { nodes, activeNode } = cluster.situation;
   const headers = await readHeaders(reportKey(), Deadline.in(toolMs));
-  // Just after its set-up or its boot, a passive node has published nothing.
-  const setUp = [cluster.node, ...headers.keys(), ...passiveNodes(cluster)];
+  // Just after its set-up or its boot, a node has published nothing. If another can take over, none is waited for that may never answer.
+  const passive = passiveNodes(cluster);
+  const setUp = [cluster.node, ...headers.keys(), ...(passive.some((name) => headers.has(name)) ? [] : passive)];
   const others = nodes
     .filter(({ name, online }) => online && name !== activeNode && setUp.includes(name))
     .map(({ name }) => name);
