@@ -58,12 +58,11 @@ export async function testReadiness<Known>(
   const own = hostIpInSubnet({ ...settings, nic: undefined }, valueIfKnown(await site.addresses()) ?? [])?.ip;
   const exchanged = once(() => askActiveNode({ activeNode, own, virtual: settings.ip }, last, occasion, deadline));
   const reportedIds = once(() => report().then(() => readStateIds(deadline)));
-  // The active node has listed itself before it answered. If it has changed, so may the scope of this node's listing.
   const afterExchange = once(async () => {
-    const [, before, listed] = await Promise.all([exchanged(), reportedIds(), report()]);
-    const { active } = await readStateIds(deadline);
-    const isCurrent = active === before.active && 'known' in listed;
-    return { active, listed: isCurrent ? listed : await fact(() => refreshReport(occasion, deadline))() };
+    const [, , listed] = await Promise.all([exchanged(), reportedIds(), report()]);
+    // The active node has listed itself before it answered. If its scope has changed, this node has to list itself again.
+    const listedAgain = await fact(() => refreshReport('known' in listed ? 'timer' : occasion, deadline))();
+    return { listed: listedAgain, active: (await readStateIds(deadline)).active };
   });
   const comparison = async () => {
     const { listed } = await afterExchange();
@@ -80,7 +79,8 @@ export async function testReadiness<Known>(
   const [faults, { active }] = await Promise.all([
     reportedIds().then(() => reasonsNotReady(questions, allChecks)),
     afterExchange(),
-  ]);
+    // The next test must not begin while this one records probes.
+  ]).finally(exchanged);
   const stateIds = [(await reportedIds()).own, active].filter((id) => id !== undefined);
   const { remarks, activeAt, unansweredSince, blocked, closedPorts, isActiveListed } = await exchanged();
   const compared = valueIfKnown(await comparison());

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Deadline } from '../ocf/deadline';
+import { type Deadline, raceTimeout } from '../ocf/deadline';
 import { cfglocFile } from './cfgloc';
 import { parseTable, type Row, readTable, runXcat } from './client';
 import { configurationDirectory } from './layout';
@@ -35,7 +35,7 @@ export function tableCache(): TableCache {
   // A caller waits for the one before it, which may be reading the same tables.
   let reading: Promise<unknown> = Promise.resolve();
   return (names, limit) => {
-    const result = reading.then(() => read(names, limit));
+    const result = raceTimeout(reading, limit().remaining(), undefined).then(() => read(names, limit));
     reading = result.catch(() => undefined);
     return result;
   };

@@ -8,16 +8,20 @@ const lib = '../../../lib';
 const cluster = (node: string) => async () => ({ known: { node, cib: {}, situation: { activeNode: 'mn1' } } });
 const turn = () => new Promise(setImmediate);
 
-/** Runs the test on mn2. Each listing gives a host a new state id, except for that of an active node without changes. */
-async function tested(t: Test, { hasActiveChanged = false, setUpBegins = false } = {}) {
+/** Runs the test on mn2. Each listing gives it a new state id. As in the product, the timer lists only if the scope has changed. */
+async function tested(t: Test, { activeChanges = 'never', setUpBegins = false } = {}) {
   const events: string[] = [];
   const ids = { own: 'own 0', active: 'active 0' };
   const localRule = Promise.withResolvers<void>();
   let listings = 0;
   let setUpPid: number | undefined;
   let verdict: { stateIds: string[] } | undefined;
-  const refreshReport = async () => {
+  let adopted: string | undefined;
+  const refreshReport = async (occasion = 'check') => {
+    if (occasion === 'timer' && adopted === ids.active) return;
+    adopted = ids.active;
     await turn();
+    if (activeChanges === 'during the listing') ids.active = 'active 1';
     ids.own = `own ${++listings}`;
     events.push('listing');
   };
@@ -40,7 +44,7 @@ async function tested(t: Test, { hasActiveChanged = false, setUpBegins = false }
     [`${lib}/readiness/ask-active-node`]: {
       async askActiveNode() {
         await localRule.promise;
-        if (hasActiveChanged) ids.active = 'active 1';
+        if (activeChanges === 'after the listing') ids.active = 'active 1';
         if (setUpBegins) setUpPid = 7;
         events.push('answer');
         return { remarks: [] };
@@ -76,12 +80,14 @@ test("a local rule waits for this host's listing, but not for the active node", 
   });
 });
 
-test('after a change of the active node, this host lists itself again, and the verdict does not claim that state', async (t) => {
-  t.strictSame(await tested(t, { hasActiveChanged: true }), {
-    events: ['listing', 'local rule', 'answer', 'listing', 'published', 'published'],
-    stateIds: ['own 1', 'active 1'],
+for (const activeChanges of ['during the listing', 'after the listing']) {
+  test(`if the active node changes ${activeChanges}, this host lists itself again, and the verdict does not claim that state`, async (t) => {
+    t.strictSame(await tested(t, { activeChanges }), {
+      events: ['listing', 'local rule', 'answer', 'listing', 'published', 'published'],
+      stateIds: ['own 1', 'active 1'],
+    });
   });
-});
+}
 
 test('there is no verdict if a set-up has begun meanwhile', async (t) => {
   t.equal((await tested(t, { setUpBegins: true })).stateIds, undefined);
