@@ -101,7 +101,7 @@ export async function publishRequirements(
   const accounts = localAccounts();
   const virtual = allVirtualAddresses(settings).map(({ ip }) => ip);
   const ifKnown = <T>(part: Promise<T>) => part.catch(() => undefined);
-  const key = `${lastFileChange()}`;
+  const key = lastFileChange();
   const limit = () => deadline.within(occasion === 'move' ? 5000 : 20_000);
   const owners = await ifKnown(
     cached('owners', async () => fileOwners(directory, await storageFacts(directory, limit()), limit()), { key }),

@@ -15,8 +15,8 @@ import { type Report, thousands } from './results';
 
 const files = 50_000;
 const directory = '/opt/xcat/share/bench';
-/** The runs differ: a readiness test comes every four minutes, and a full listing at least every fifteen. */
-const periodMs = 920_000;
+/** The runs differ: a readiness test comes every four minutes, and a full listing at least every thirteen. */
+const periodMs = 800_000;
 /** Until both hosts have published the new files, and the tests that this causes are over. */
 const settleMs = 60_000;
 /** By slice, the units whose time it adds up. The comparison includes the readiness test. */

@@ -21,7 +21,7 @@ interface TimerRun {
   readonly duties: Readonly<Record<string, Duty>>;
 }
 
-/** Only one of these changes what Pacemaker manages. The others run in maintenance mode as always. */
+/** Except for the NFS exports, these change nothing that Pacemaker manages, and so run in maintenance mode too. */
 export const compareRun: TimerRun = {
   runMs: 170_000,
   duties: {

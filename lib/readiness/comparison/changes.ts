@@ -22,7 +22,7 @@ import { configuredScopePaths, type Scope } from './scope';
 /** A program or unit that is added, replaced or deleted changes its directory. */
 const programDirectories = ['/usr/bin', '/usr/sbin', '/usr/lib/systemd/system'];
 /** The search of a group of trees pauses for this many times as long as it took. /etc is small, and changes most often. */
-const pauseFactors = { etc: 100, xcat: 400 };
+const pauseFactors = { etc: 100, xcat: 300 };
 const longestPauseSeconds = 240;
 const lookMs = 10_000;
 /** The times of files come from a coarse clock. */
@@ -33,6 +33,8 @@ interface Search {
   readonly searchedAt: number;
   /** When the last search began that found a change; 0 if none has. */
   readonly changedAt: number;
+  /** How long it took. */
+  readonly seconds: number;
   /** When the next one is due, in seconds since boot. */
   readonly due: number;
 }
@@ -55,7 +57,10 @@ export async function noticeChanges(
     const [former, began] = [last?.[group], uptimeSeconds()];
     if (former && !isUrgent && began < former.due) return former;
     const found = await searchTrees(trees, skipped, former, deadline);
-    return { ...found, due: began + Math.min((uptimeSeconds() - began) * pauseFactors[group], longestPauseSeconds) };
+    const seconds = uptimeSeconds() - began;
+    // One slow search may be due to a busy moment.
+    const pause = Math.min(seconds, former?.seconds ?? 0) * pauseFactors[group];
+    return { ...found, seconds, due: began + Math.min(pause, longestPauseSeconds) };
   };
   const [etc, xcat, kernel] = await Promise.all([
     search('etc', ['/etc']),
@@ -63,18 +68,18 @@ export async function noticeChanges(
     kernelState(isActive, deadline),
   ]);
   await saveCached('changed-files', { etc, xcat } satisfies Searches);
-  return [etc.changedAt, xcat.changedAt, programsChangedAt(), kernel];
+  return [changesStamp({ etc, xcat }), kernel];
 }
 
-/** When a file, program or package of this host has last changed, as far as it has noticed, in ms since 1970. */
-export function lastFileChange(): number {
-  const searches = Object.values(loadCached<Searches>('changed-files') ?? {});
-  return Math.max(programsChangedAt(), ...searches.map(({ changedAt }) => changedAt));
+/** A text that is new after each change of a file, program or package that this host has noticed. */
+export function lastFileChange(): string {
+  return changesStamp(loadCached<Searches>('changed-files') ?? {});
 }
 
-function programsChangedAt(): number {
-  const paths = [...programDirectories, ...packageDatabases];
-  return Math.max(...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0));
+/** The latest of these times would not do, because the clock may have been set back. */
+function changesStamp({ etc, xcat }: Partial<Searches>): string {
+  const ofPrograms = [...programDirectories, ...packageDatabases].map((path) => tryCall(() => statSync(path).ctimeMs));
+  return [etc?.changedAt, xcat?.changedAt, ...ofPrograms].join();
 }
 
 /** Searches for a file that has changed since the `last` search. One that runs out of time has found none. */
@@ -83,7 +88,7 @@ async function searchTrees(
   skipped: readonly string[],
   last: Search | undefined,
   deadline: Deadline,
-): Promise<Omit<Search, 'due'>> {
+): Promise<Pick<Search, 'searchedAt' | 'changedAt'>> {
   const searchedAt = Date.now();
   if (!last || trees.length === 0) return { searchedAt, changedAt: last?.changedAt ?? 0 };
   const after = (ms: number) => ['-newerct', `@${ms / 1000}`];

@@ -55,7 +55,7 @@ const checkLimitMs = 80_000;
 /** How often the timer reads `scopeTables` and all tables, and confirms a listing that has not changed, in seconds. */
 const periodSeconds = { scope: 600, allTables: 3600, confirm: 300 };
 /** A listing that takes long is confirmed less often: after this many times its duration, but well before it is stale. */
-const largeListing = { pauseFactor: 600, longestSeconds: 900 };
+const largeListing = { pauseFactor: 600, longestSeconds: 780 };
 /** How many lines of the ignore file a head has room for. */
 const headPatterns = 1000;
 /** How long one run searches the node's own copy of the shared paths. */

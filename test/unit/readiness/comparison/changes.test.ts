@@ -1,9 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { type Test, test } from 'tap';
+import { uptimeSeconds } from '../../../../lib/host/clock';
 import { stateDirectory } from '../../../../lib/readiness/cache';
-import { noticeChanges } from '../../../../lib/readiness/comparison/changes';
+import { lastFileChange, noticeChanges } from '../../../../lib/readiness/comparison/changes';
 import { machine } from '../../agents/machine';
+import { replaceMethod } from '../../replace-method';
 import { minute } from './hosts';
 
 const tables = {
@@ -22,7 +24,7 @@ async function host(t: Test) {
   const world = { newer: '', rules: 'table inet site {\n}\n', searches: [] as string[][], secondsForXcat: 0 };
   const find = (args: string[]) => {
     world.searches.push(args);
-    if (args.includes('/opt/xcat')) setUptime(1000 + world.secondsForXcat);
+    if (args.includes('/opt/xcat')) setUptime(uptimeSeconds() + world.secondsForXcat);
     return world.newer;
   };
   machine(t, {
@@ -75,20 +77,32 @@ test('a new program is noticed', async (t) => {
   t.strictSame([await hasChanged(), await hasChanged()], [true, false]);
 });
 
-test('a slow search of /opt/xcat pauses for longer than that of /etc', async (t) => {
+test('slow searches of /opt/xcat pause for a few minutes at most, and do not delay those of /etc', async (t) => {
   const { world, hasChanged } = await host(t);
-  world.secondsForXcat = 0.2;
-  await hasChanged();
-  const searchedAt = async (uptime: number) => {
-    setUptime(uptime);
+  /** What the timer searches `pause` seconds after searches that took these times. */
+  const searchedAfter = async (durations: number[], pause: number) => {
+    for (const seconds of durations) {
+      setUptime(1000);
+      world.secondsForXcat = seconds;
+      await hasChanged();
+    }
+    setUptime(1000 + pause);
     world.searches = [];
     await noticeChanges(scope, false, false, minute());
     return world.searches.map((words) => words[1]).sort();
   };
-  t.strictSame(await searchedAt(1030), ['/etc']);
-  t.strictSame(await searchedAt(1090), ['/etc', '/opt/xcat']);
-  setUptime(1000);
-  world.secondsForXcat = 5;
+  t.strictSame(await searchedAfter([0.02, 0.2], 21), ['/etc', '/opt/xcat'], 'one slow search');
+  t.strictSame(await searchedAfter([0.2, 0.2], 21), ['/etc']);
+  t.strictSame(await searchedAfter([0.2, 0.2], 61), ['/etc', '/opt/xcat']);
+  t.strictSame(await searchedAfter([5, 5], 240), ['/etc', '/opt/xcat']);
+});
+
+test('a change is noticed after the clock was set back', async (t) => {
+  const { world, hasChanged } = await host(t);
+  world.newer = '/etc/rsyslog.conf\n';
   await hasChanged();
-  t.ok((await searchedAt(1240)).includes('/opt/xcat'), 'but never for more than four minutes');
+  const before = lastFileChange();
+  replaceMethod(t, Date, 'now', () => 1_000_000);
+  t.ok(await hasChanged());
+  t.not(lastFileChange(), before);
 });
