@@ -97,12 +97,15 @@ test('slow searches of /opt/xcat pause for a few minutes at most, and do not del
   t.strictSame(await searchedAfter([5, 5], 240), ['/etc', '/opt/xcat']);
 });
 
-test('a change is noticed after the clock was set back', async (t) => {
+test('each change counts, although a program has a time in the future', async (t) => {
   const { world, hasChanged } = await host(t);
   world.newer = '/etc/rsyslog.conf\n';
-  await hasChanged();
-  const before = lastFileChange();
-  replaceMethod(t, Date, 'now', () => 1_000_000);
-  t.ok(await hasChanged());
-  t.not(lastFileChange(), before);
+  let now = 0;
+  replaceMethod(t, Date, 'now', () => now);
+  const stampAfterChangeAt = async (time: number) => {
+    now = time;
+    await hasChanged();
+    return lastFileChange();
+  };
+  t.not(await stampAfterChangeAt(1_000_000), await stampAfterChangeAt(2_000_000));
 });
