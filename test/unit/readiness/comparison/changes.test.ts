@@ -1,9 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { type Test, test } from 'tap';
+import { uptimeSeconds } from '../../../../lib/host/clock';
 import { stateDirectory } from '../../../../lib/readiness/cache';
-import { noticeChanges } from '../../../../lib/readiness/comparison/changes';
+import { lastFileChange, noticeChanges } from '../../../../lib/readiness/comparison/changes';
 import { machine } from '../../agents/machine';
+import { replaceMethod } from '../../replace-method';
 import { minute } from './hosts';
 
 const tables = {
@@ -22,7 +24,7 @@ async function host(t: Test) {
   const world = { newer: '', rules: 'table inet site {\n}\n', searches: [] as string[][], secondsForXcat: 0 };
   const find = (args: string[]) => {
     world.searches.push(args);
-    if (args.includes('/opt/xcat')) setUptime(1000 + world.secondsForXcat);
+    if (args.includes('/opt/xcat')) setUptime(uptimeSeconds() + world.secondsForXcat);
     return world.newer;
   };
   machine(t, {
@@ -75,20 +77,35 @@ test('a new program is noticed', async (t) => {
   t.strictSame([await hasChanged(), await hasChanged()], [true, false]);
 });
 
-test('a slow search of /opt/xcat pauses for longer than that of /etc', async (t) => {
+test('slow searches of /opt/xcat pause for a few minutes at most, and do not delay those of /etc', async (t) => {
   const { world, hasChanged } = await host(t);
-  world.secondsForXcat = 0.2;
-  await hasChanged();
-  const searchedAt = async (uptime: number) => {
-    setUptime(uptime);
+  /** What the timer searches `pause` seconds after searches that took these times. */
+  const searchedAfter = async (durations: number[], pause: number) => {
+    for (const seconds of durations) {
+      setUptime(1000);
+      world.secondsForXcat = seconds;
+      await hasChanged();
+    }
+    setUptime(1000 + pause);
     world.searches = [];
     await noticeChanges(scope, false, false, minute());
     return world.searches.map((words) => words[1]).sort();
   };
-  t.strictSame(await searchedAt(1030), ['/etc']);
-  t.strictSame(await searchedAt(1090), ['/etc', '/opt/xcat']);
-  setUptime(1000);
-  world.secondsForXcat = 5;
-  await hasChanged();
-  t.ok((await searchedAt(1240)).includes('/opt/xcat'), 'but never for more than four minutes');
+  t.strictSame(await searchedAfter([0.02, 0.2], 21), ['/etc', '/opt/xcat'], 'one slow search');
+  t.strictSame(await searchedAfter([0.2, 0.2], 21), ['/etc']);
+  t.strictSame(await searchedAfter([0.2, 0.2], 61), ['/etc', '/opt/xcat']);
+  t.strictSame(await searchedAfter([5, 5], 240), ['/etc', '/opt/xcat']);
+});
+
+test('each change counts, although a program has a time in the future', async (t) => {
+  const { world, hasChanged } = await host(t);
+  world.newer = '/etc/rsyslog.conf\n';
+  let now = 0;
+  replaceMethod(t, Date, 'now', () => now);
+  const stampAfterChangeAt = async (time: number) => {
+    now = time;
+    await hasChanged();
+    return lastFileChange();
+  };
+  t.not(await stampAfterChangeAt(1_000_000), await stampAfterChangeAt(2_000_000));
 });
