@@ -1,5 +1,6 @@
 import { teardown, test } from 'tap';
 import type { LabNode } from '../lab';
+import { commandsMatching } from '../lab/command-lines';
 import { waitFor } from '../lab/processes';
 import { check } from './support/check-results';
 import { retest, status } from './support/readiness-steps';
@@ -88,9 +89,10 @@ test('for a disk that cannot be mounted, status names the last backup and its ho
   );
   t.comment(text);
   t.match(text, /cannot be mounted; the last backup is\s+\/var\/backups\/xcat\/\S+\s+on\s+mn2/);
-  const [command = ''] = /xcatha-setup restore .*/.exec(text) ?? [];
+  const [command = ''] = commandsMatching(text, /xcatha-setup restore /);
   // A new disk may have the name of the lost one.
   await sh(mn2, `blockdev --setrw ${SanDisk.path}; mkfs.ext4 -qF ${SanDisk.path}`);
   const plan = await mn2.exec(['sh', '-c', command.replace('NEW', SanDisk.path)], limit);
-  t.match(plan, { code: 0, stdout: `${directory} is on ${SanDisk.path}` }, 'the printed command plans the restore');
+  t.equal(plan.code, 0, plan.stderr);
+  t.match(plan.stdout, `${directory} is on ${SanDisk.path}`, 'the printed command plans the restore');
 });
