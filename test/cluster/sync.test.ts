@@ -45,6 +45,9 @@ test('a pair is set up whose hosts differ', async (t) => {
   for (const node of [mn1, mn2]) {
     await pretendClockIsSynchronised(site, node);
     await node.run(['mkdir', '-p', '/etc/slurm', '/etc/munge']);
+    // A job counts as xCAT's by the commands in /opt/xcat, and the stand-in lacks these.
+    for (const name of ['sbin/tabprune', 'bin/updatenode'])
+      await node.writeFile(`/opt/xcat/${name}`, '#!/bin/sh\n', 0o755);
     await node.writeFile(slurmConf, `SlurmctldHost=mn1\nMaxJobCount=${node === mn1 ? 1 : 2}\n`);
     await node.writeFile(mungeKey, `key of ${node.name}\n`, 0o400);
     await node.writeFile(syslogConf, `local1.* /var/log/${node === mn1 ? 'new' : 'old'}\n`);
