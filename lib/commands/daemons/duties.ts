@@ -17,6 +17,8 @@ interface Duty {
 interface TimerRun {
   /** Less than the TimeoutStartSec of its service. */
   readonly runMs: number;
+  /** If it says no, all duties are skipped. */
+  readonly mayHaveWork?: () => Promise<boolean>;
   /** In their order. */
   readonly duties: Readonly<Record<string, Duty>>;
 }
@@ -97,6 +99,7 @@ export const compareRun: TimerRun = {
 /** None of these changes the cluster in maintenance mode (cluster/state/retry-conditions.ts). */
 export const retryRun: TimerRun = {
   runMs: 110_000,
+  mayHaveWork: async () => (await import('./retry-due.js')).mayRetryTimerHaveWork(),
   duties: {
     'change of the shared disk': {
       role: 'any',
@@ -117,8 +120,9 @@ export const retryRun: TimerRun = {
 };
 
 /** One run of xcatha-compare.timer or xcatha-retry.timer. A duty that fails or hangs does not keep the others from running. */
-export async function runDuties({ runMs, duties }: TimerRun, say: Say): Promise<void> {
+export async function runDuties({ runMs, mayHaveWork, duties }: TimerRun, say: Say): Promise<void> {
   const whole = Deadline.in(runMs);
+  if (mayHaveWork && !(await mayHaveWork())) return;
   const begun: Promise<unknown>[] = [];
   for (const [name, { role, budgetMs, run }] of Object.entries(duties)) {
     if (role !== 'any' && role !== (dataSetInUse() ? 'active' : 'passive')) continue;

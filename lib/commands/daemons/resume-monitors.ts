@@ -17,10 +17,12 @@ import { whyDrbdBlocksWrites } from '../../resources/shared-data/suspension';
 const toolMs = 30_000;
 const orderCopies = `//rsc_order[starts-with(@id, '${orderCopyPrefix}')]`;
 
+/** Matches unless there is nothing to do. */
+export const lostMonitorsXpath = `${resultsWithoutEntry("@join='member'")} | ${orderCopies}`;
+
 /** Refreshes and logs each resource on this node that has lost a monitor in this way. @throws Failure `cluster-refused`, ... */
 export async function resumeMonitors(log: (line: string) => void): Promise<void> {
-  // Usually this one query shows that there is nothing to do.
-  const found = await query(`${resultsWithoutEntry("@join='member'")} | ${orderCopies}`);
+  const found = await query(lostMonitorsXpath);
   if (found === '') return;
   const node = await thisNodeIfUp();
   if (node === undefined) return;

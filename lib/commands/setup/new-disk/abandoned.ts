@@ -11,7 +11,7 @@ import { clusterState } from '../../../pacemaker/crm-mon';
 /** A new disk that hangs must not keep the retry timer from its other work. */
 const unmountMs = 20_000;
 
-/** For xcatha-retry.timer. Usually one query shows that there is nothing to do. @throws as endAbandonedChange. */
+/** For xcatha-retry.timer. @throws as endAbandonedChange. */
 export async function watchDiskChange(log: (line: string) => void): Promise<void> {
   const hasBegun =
     hasDiskMounts() || (await runTool('cibadmin', ['--query', '--xpath', diskChangeXpath], {})).code === 0;

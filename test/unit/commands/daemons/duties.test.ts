@@ -20,7 +20,9 @@ async function run(t: Test, timer, isActive: boolean, work = async (_name: strin
     name,
     { ...duty, run: (_say, deadline) => called.push(name) && work(name, deadline) },
   ]);
-  await runDuties({ ...timer, duties: Object.fromEntries(duties) }, (line) => said.push(line));
+  await runDuties({ ...timer, mayHaveWork: async () => !timer.isIdle, duties: Object.fromEntries(duties) }, (line) =>
+    said.push(line),
+  );
   return { called, said };
 }
 
@@ -28,6 +30,10 @@ test('only a passive node withdraws exports, and only the active one serves the 
   const ofRole = async (isActive: boolean) =>
     (await run(t, compareRun, isActive)).called.filter((name) => ['NFS exports', 'relay'].includes(name));
   t.strictSame([await ofRole(false), await ofRole(true)], [['NFS exports'], ['relay']]);
+});
+
+test('no duty runs while the timer can have no work', async (t) => {
+  t.strictSame((await run(t, { ...retryRun, isIdle: true }, false)).called, []);
 });
 
 test('a duty that fails is logged, and the later ones still run', async (t) => {
