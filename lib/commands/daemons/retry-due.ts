@@ -11,7 +11,7 @@ const failuresXpath = [
   `/cib/configuration/nodes/node[not(@id = ${members}/@id)]`,
 ].join(' | ');
 
-/** Whether any duty of xcatha-retry.timer may have work. It runs every ten seconds, so one query answers for all.  */
+/** Whether any duty of xcatha-retry.timer may have work. It runs every ten seconds, so one query answers for all. */
 export async function mayRetryTimerHaveWork(): Promise<boolean> {
   if (hasDiskMounts()) return true;
   const xpath = [diskChangeXpath, failuresXpath, lostMonitorsXpath].join(' | ');
