@@ -1,6 +1,6 @@
 import { hasDiskMounts } from '../../changes/transfer/disk-copy';
 import { diskChangeXpath } from '../../cluster/change/new-disk';
-import { runTool } from '../../pacemaker/access';
+import { type ClusterAccess, runTool } from '../../pacemaker/access';
 import { lostMonitorsXpath } from './resume-monitors';
 
 /** Since Pacemaker 2.1.7, crmd is a time, and 0 for a controller that has left. */
@@ -12,8 +12,8 @@ const failuresXpath = [
 ].join(' | ');
 
 /** Whether any duty of xcatha-retry.timer may have work. It runs every ten seconds, so one query answers for all. */
-export async function mayRetryTimerHaveWork(): Promise<boolean> {
+export async function mayRetryTimerHaveWork(access: ClusterAccess = {}): Promise<boolean> {
   if (hasDiskMounts()) return true;
   const xpath = [diskChangeXpath, failuresXpath, lostMonitorsXpath].join(' | ');
-  return (await runTool('cibadmin', ['--query', '--xpath', xpath], {}, { timeoutMs: 30_000 })).code === 0;
+  return (await runTool('cibadmin', ['--query', '--xpath', xpath], access, { timeoutMs: 30_000 })).code === 0;
 }
