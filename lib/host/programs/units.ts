@@ -149,8 +149,9 @@ const killingMs = 30_000;
  * @throws Failure `unit-stop` if processes remain.
  */
 export async function stopUnit(unit: string, deadline: Deadline, politeMs: number, hurry?: string): Promise<void> {
+  const [{ sockets, isIdle }] = await Promise.all([stateBeforeStop(unit, deadline), jobMode(deadline)]);
+  if (isIdle && sockets.length === 0 && hasUnitEnded(unit)) return;
   // The sockets first: a client's connection would cancel the stop, or start the service again.
-  const [sockets] = await Promise.all([socketsOf(unit, deadline), jobMode(deadline)]);
   const ask = () => askToStop([...sockets, unitName(unit)], deadline, politeMs);
   // A unit in auto-restart has no process but would be started again: so systemd is told to stop it even when nothing runs.
   const { code, timedOut } = await ask();
@@ -179,9 +180,13 @@ async function clearFailure(unit: string, deadline: Deadline): Promise<void> {
   if (crashed.test(state)) await systemctl(['reset-failed', unitName(unit)], deadline);
 }
 
-async function socketsOf(unit: string, deadline: Deadline): Promise<string[]> {
-  const { stdout } = await systemctl(['show', '--property=TriggeredBy', unitName(unit)], deadline);
-  return stdout.match(/[\w:.@-]+\.socket(?!\S)/g) ?? [];
+/** A unit is idle if systemd says that it is inactive, and that no job waits to start it. */
+async function stateBeforeStop(unit: string, deadline: Deadline): Promise<{ sockets: string[]; isIdle: boolean }> {
+  const { stdout } = await systemctl(['show', '--property=ActiveState,Job,TriggeredBy', unitName(unit)], deadline);
+  return {
+    sockets: stdout.match(/[\w:.@-]+\.socket(?!\S)/g) ?? [],
+    isIdle: /^ActiveState=inactive$/m.test(stdout) && !/^Job=[1-9]/m.test(stdout),
+  };
 }
 
 /** Asks systemd to stop units. If a shutdown begins meanwhile and blocks the job, a second request releases it. */

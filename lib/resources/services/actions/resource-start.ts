@@ -433,14 +433,11 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   const { options, context, retry, savedState, state } = startup;
   const { deadline, log, instance } = context;
   const packagedFiles = savedState && updateBeforeXcatd(savedState, context);
-  if (savedState) await installHostFiles(context);
+  await Promise.all([savedState && installHostFiles(context), updateSshSource(context)]);
   const fault = await startup.databaseFault;
   // Without cfgloc, makehosts would read the SQLite tables that a migration has left.
   const makehosts = fault ? 'never' : options.regenerate;
-  const [firstTry] = await Promise.all([
-    restoreNamesAndKeys(startup.site, makehosts, savedState, context),
-    updateSshSource(context),
-  ]).finally(() => packagedFiles);
+  const firstTry = await restoreNamesAndKeys(startup.site, makehosts, savedState, context).finally(() => packagedFiles);
   // The console server only needs a running xcatd, so it does not wait for the queries that follow, which take a second.
   let consoles: Promise<unknown> | undefined;
   const startConsoles = () => {

@@ -33,3 +33,26 @@ for (const [situation, endsAt, taken] of [
     t.strictSame(mn1.changes(), steps.slice(0, taken));
   });
 }
+
+for (const [situation, state, expected] of [
+  ['is inactive', 'ActiveState=inactive\nJob=\nTriggeredBy=', []],
+  ['is about to start', 'ActiveState=inactive\nJob=17\nTriggeredBy=', ['systemctl stop server.service']],
+  ['waits for its restart', 'ActiveState=activating\nJob=\nTriggeredBy=', ['systemctl stop server.service']],
+  [
+    'has a socket',
+    'ActiveState=inactive\nJob=\nTriggeredBy=server.socket',
+    ['systemctl stop server.socket server.service'],
+  ],
+  ['is in an unknown state', '', ['systemctl stop server.service']],
+] as const) {
+  test(`the stop of a unit without processes that ${situation}`, async (t) => {
+    const systemctl: Program = ([verb]) => (verb === 'show' ? `${state}\n` : undefined);
+    const mn1 = machine(t, {
+      units: { server: { processes: ['server'] } },
+      programs: { systemctl },
+      simulatedTime: true,
+    });
+    await stopUnit('server', Deadline.in(120_000), 1000);
+    t.strictSame(mn1.changes(), expected);
+  });
+}

@@ -49,7 +49,7 @@ for (const [how, states, verbs] of [
   ['ends cleanly', ['inactive dead'], ['stop']],
 ] as const) {
   test(`a stop leaves an inactive unit if the daemon ${how}`, async (t) => {
-    const shown = states.map((state) => `ActiveState=${state.replace(' ', '\nSubState=')}\n`);
+    const shown = ['active running', ...states].map((state) => `ActiveState=${state.replace(' ', '\nSubState=')}\n`);
     const systemctl = (args: readonly string[]) => (args.join().includes('ActiveState') ? shown.shift() : '');
     const mn1 = machine(t, { programs: { systemctl } });
     await stopUnit('goconserver', Deadline.in(60_000), 200);
