@@ -1,6 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, constants, openSync, symlinkSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  openSync,
+  readFileSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { examineDisk } from '../../lib/features/drbd/preflight';
@@ -82,7 +91,8 @@ for (const bytes of [32 * mib, 32 * mib + 1536]) {
 test('a disk that is in use is refused', async (t) => {
   const device = await loopDevice(t);
   const exclusive = openSync(device, constants.O_RDONLY | constants.O_EXCL);
-  t.match(await verdict(device), `is open in node (process ${process.pid})`);
+  const name = readFileSync('/proc/self/comm', 'utf8').trim();
+  t.match(await verdict(device), `is open in ${name} (process ${process.pid})`);
   closeSync(exclusive);
 
   const above = (await run('losetup', ['--find', '--show', device])).trim();

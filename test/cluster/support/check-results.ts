@@ -14,6 +14,7 @@ export interface Finding {
 export async function check(node: LabNode): Promise<Finding[]> {
   const { stdout, stderr } = await node.exec(['xcatha-setup', 'check', '--json'], { timeoutMs: 120_000 });
   if (stderr !== '') throw new Error(stderr);
+  if (stdout === '') throw new Error(`check has printed nothing on ${node.name}`);
   return JSON.parse(stdout) as Finding[];
 }
 
