@@ -74,7 +74,7 @@ const invalidArguments: readonly (readonly [words: readonly string[], why: RegEx
   [['--nodes', 'mn2'], /leaves out this node, mn1/],
   [['--prefer', 'mn9'], /--prefer mn9: no node of that name/],
   [['--fence', 'mn9=fence_lab'], /the cluster has no node mn9/],
-  [['--fence', 'mn1=fence_lab:passwd=@/nowhere'], /\/nowhere cannot be read/],
+  [['--fence', 'mn1=fence_lab:passwd=@/nowhere'], /\/nowhere does not exist/],
   [['--sbd'], /--sbd: there is no \/etc\/sysconfig\/sbd/],
   [
     ['--device', '/dev/sdz', '--fstype', 'xfs'],

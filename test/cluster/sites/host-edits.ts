@@ -20,7 +20,7 @@ const write = (path: string, text: string) => `mkdir -p $(dirname ${path}); prin
 const append = (path: string, text: string) => write(path, text).replace(' > ', ' >> ');
 
 const dump = '. /etc/profile.d/xcat.sh && dumpxCATdb -p /var/backups/tables';
-const mirror = `${write('/usr/local/sbin/mirror', '#!/bin/sh\nrsync -a repo::el9 /install/el9')}; chmod +x /usr/local/sbin/mirror`;
+const mirror = `${write('/usr/local/sbin/mirror', '#!/bin/sh\nreposync -p /install/el9')}; chmod +x /usr/local/sbin/mirror`;
 const timer = (condition: string) =>
   `${write('/etc/systemd/system/sync-nodes.timer', '[Timer]\nOnCalendar=yearly\n[Install]\nWantedBy=timers.target')}
   ${write('/etc/systemd/system/sync-nodes.service', `[Service]\n${condition}ExecStart=/opt/xcat/bin/updatenode compute -F`)}
