@@ -168,4 +168,6 @@ async function rootKey(t: Test, agents: AgentNode): Promise<void> {
     '-c',
     'rmdir /root/first && cp /root/.ssh/id_rsa.pub /install/postscripts/_ssh/authorized_keys',
   ]);
+  // With the new key still saved, the next start would take that file for overwritten.
+  await node.run(['rm', `${luggage}/root-keys.json`, `${luggage}/root-keys-coming.json`]);
 }
