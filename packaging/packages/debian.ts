@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { chmodSync, lstatSync, outputFileSync, readFileSync, writeFileSync } from 'fs-extra';
+import { chmodSync, lstatSync, outputFileSync, readFileSync, renameSync, writeFileSync } from 'fs-extra';
 import { wrapped } from '../documents/roff';
 import { noticesText, type Runtime } from '../notices/components';
 import {
@@ -38,7 +38,9 @@ export function makeDeb(facts: PackageMetadata, runtime: Runtime, stage: string,
   }
   writeFileSync(join(control, 'control'), controlFile(facts, runtime, architecture, sizeOf(stage)));
   const file = join(target, `xcatha_${debianVersion(facts)}_${architecture}.deb`);
-  runSystemTool('dpkg-deb', ['--root-owner-group', '-Zxz', '-z1', '--build', stage, file], 'dpkg');
+  const draft = join(stage, '..', 'draft.deb');
+  runSystemTool('dpkg-deb', ['--root-owner-group', '-Zxz', '-z1', '--build', stage, draft], 'dpkg');
+  renameSync(draft, file);
   return file;
 }
 
