@@ -81,18 +81,19 @@ export async function waitUntil(
   }
 }
 
-/** Repeats `ask` until its answer is accepted, and returns that answer. After two minutes it throws, quoting the last one. */
+/** Repeats `ask` until its answer is accepted, and returns that answer. After the timeout it throws, quoting the last one. */
 export async function waitFor<Answer>(
   ask: () => Promise<Answer>,
   accepts: (answer: Answer) => boolean,
   what: string,
+  timeoutMs = 120_000,
 ): Promise<Answer> {
   let answer!: Answer;
   const isAccepted = async () => {
     answer = await ask();
     return accepts(answer);
   };
-  await waitUntil(isAccepted, 120_000, what).catch((error: Error) => {
+  await waitUntil(isAccepted, timeoutMs, what).catch((error: Error) => {
     throw new Error(`${error.message}; last answer: ${JSON.stringify(answer)}`, { cause: error });
   });
   return answer;

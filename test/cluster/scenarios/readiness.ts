@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../../lab';
-import { waitUntil } from '../../lab/processes';
+import { waitFor, waitUntil } from '../../lab/processes';
 import { type Damage, damagesFor } from '../faults/passive-node';
 import type { EngineName } from '../support/databases';
 import { retest, status } from '../support/readiness-steps';
@@ -19,12 +19,11 @@ async function attributes(node: LabNode): Promise<string[]> {
 
 export async function becomesReady(t: Test, active: LabNode, passive: LabNode): Promise<void> {
   const alarms = new Set<string>();
-  const isReady = async () => {
-    const { state, reasons } = await status(active);
+  const hasVerdict = ({ state, reasons }) => {
     for (const reason of reasons) alarms.add(reason);
     return state === 'ready' || state === 'not-ready';
   };
-  await waitUntil(isReady, limitMs, `${passive.name} has a verdict`);
+  await waitFor(() => status(active), hasVerdict, `${passive.name} has a verdict`, limitMs);
   t.same([...alarms], [], 'no alarm on the way');
   for (const node of [active, passive]) {
     const stdout = new RegExp(
