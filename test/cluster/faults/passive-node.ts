@@ -73,7 +73,7 @@ const ofServers: Readonly<Record<EngineName, readonly Damage[]>> = {
       what: 'the database server has another version',
       make: `printf '#!/bin/sh\\necho mariadbd Ver 10.5.1-MariaDB\\n' > /usr/local/sbin/mariadbd; chmod +x /usr/local/sbin/mariadbd`,
       undo: 'rm /usr/local/sbin/mariadbd',
-      reason: /^nodes-versions: mn\d has the database server 10\.11, this node 10\.5/m,
+      reason: /^nodes-versions: .*mn\d has the database server 10\.11, this node 10\.5/m,
     },
   ],
 };
