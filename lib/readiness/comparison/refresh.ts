@@ -274,8 +274,10 @@ async function adoptedScope(
   const [node, head] = [...others].find(([, { isActive }]) => isActive) ?? (own.tables ? [] : ([...others][0] ?? []));
   if (node === undefined || !head || head.scopeId === keyedDigest(own, key)) return own;
   const listing = await readListing(node, head, key, deadline);
-  if (listing) await rememberSavedFiles(listing.savedFiles);
-  return listing?.scope ?? own;
+  if (!listing) return own;
+  await rememberSavedFiles(listing.savedFiles);
+  // A passive node's listing lacks the saved files. With their id, this node would never fetch them.
+  return listing.savedFiles ? listing.scope : { ...listing.scope, filesId: undefined };
 }
 
 async function listHost(given: ScanRequest, key: Buffer, deadline: Deadline): Promise<Listing> {

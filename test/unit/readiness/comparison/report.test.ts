@@ -7,7 +7,7 @@ import { stateDirectory } from '../../../../lib/readiness/cache';
 import { readReports } from '../../../../lib/readiness/comparison/facts';
 import { comparisonForPlan } from '../../../../lib/readiness/comparison/plan';
 import { refreshReport } from '../../../../lib/readiness/comparison/refresh';
-import { publishHeader, publishListing, reportKey } from '../../../../lib/readiness/comparison/report';
+import { keyedDigest, publishHeader, publishListing, reportKey } from '../../../../lib/readiness/comparison/report';
 import { machine } from '../../agents/machine';
 import { listing } from '../../commands/check/reports';
 import { attributeStore, key, minute, onHost } from './hosts';
@@ -128,6 +128,37 @@ test('the timer publishes the listing only when it has changed, and at once on r
   await refreshReport('move');
   const [peer] = await readReports(['mn1'], reportKey(), minute());
   t.ok('/etc/motd' in peer.listing.sections.other.files);
+});
+
+test("a host that has booted during a takeover lists the management node's files afterwards", async (t) => {
+  const { on } = attributeStore();
+  let node = 'mn1';
+  machine(t, {
+    files: { ...setUp, ...authkey },
+    programs: { attrd_updater: (args) => on(node)(args, ''), ip: () => '[]' },
+  });
+  // The takeover changes no file, so the scope stays the same.
+  const scope = { ...listing().scope, filesId: 'of the saved files' };
+  const listAfter = async (id: string, changes: { isActive: boolean; savedFiles?: object }) => {
+    const head = {
+      boot: 'b',
+      at: 1,
+      id,
+      scopeId: keyedDigest(scope, reportKey()),
+      stateId: id,
+      isActive: changes.isActive,
+    };
+    node = 'mn1';
+    await publishListing(listing({ ...changes, scope }), id, reportKey(), minute());
+    await publishHeader(head, reportKey(), minute());
+    node = 'mn2';
+    return refreshReport('timer');
+  };
+  const early = await listAfter('passive', { isActive: false });
+  t.strictSame([early.scope.tables, early.ownFiles], [scope.tables, undefined]);
+  const active = { isActive: true, savedFiles: { origin: 'o', used: [], files: {}, unsettled: [], distributed: [] } };
+  t.strictSame((await listAfter('active', active))?.ownFiles, { files: {}, unreachable: [] });
+  t.equal(await listAfter('active', active), undefined, 'and only once');
 });
 
 /** The plan of mn2, after mn1 has reported. Both have `secret`. */
