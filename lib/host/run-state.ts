@@ -139,7 +139,7 @@ export const runFiles = {
   /** The administrator lists the unsettled files that are to get the management node's version. */
   takeSavedFiles: () => inRunState('take-saved-files'),
 
-  // These are outside `runStateDirectory`, where any file shows that an agent has run.
+  // These are outside `runStateDirectory`.
   /** The drop-in that systemd has loaded for each unit, because asking systemd slows a takeover. */
   loadedUnits: '/run/xcatha-units.json',
   /** Overrides HOST_KEYS for xcatha-ssh@.service. Written whenever its socket starts, which it does with sshd. */
@@ -202,9 +202,9 @@ export function recordFile(name: RunRecord): string {
   return inRunState(`${name}.json`);
 }
 
-/** Whether any stored name starts with `beginning`, ignoring those that start with `except`. */
-export function hasStateWithPrefix(beginning: string, except?: string): boolean {
-  return filesHere().some((file) => file.startsWith(beginning) && !(except && file.startsWith(except)));
+/** Whether any stored name starts with `beginning`. */
+export function hasStateWithPrefix(beginning: string): boolean {
+  return filesHere().some((file) => file.startsWith(beginning));
 }
 
 /** Returns the values whose names start with `beginning`. */

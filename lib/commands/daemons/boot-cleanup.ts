@@ -44,11 +44,18 @@ interface ConfiguredDatabase {
 }
 
 const cleanupMs = 20_000;
+/** Each of the four agents has its record from the beginning of a start to the end of the stop. */
+const startRecords = [
+  runRecords.virtualAddress,
+  runRecords.attachedData,
+  runRecords.database,
+  runRecords.startedServices,
+];
 
 /**
  * Undoes what a crash of the management node left on the local disk, as the agents' stop actions would have: host names, keys, links to the
  * shared directory and name resolution. It also puts the units back under cluster control, since that does not outlast a reboot. The shared
- * directory is not touched. Does nothing if an agent has been active since the boot. Returns the errors of the steps that failed.
+ * directory is not touched. Does nothing while a resource is started on this node. Returns the errors of the steps that failed.
  */
 export async function cleanUpAfterCrash(
   attachments: readonly SharedPath[],
@@ -56,8 +63,7 @@ export async function cleanUpAfterCrash(
   database: ConfiguredDatabase = { engine: 'sqlite' },
   siteUnits: readonly string[] = [],
 ): Promise<string[]> {
-  // The state of the flush report remains after a clean stop, so it does not count.
-  if (hasStateWithPrefix('', runRecords.reportedUpTo(''))) return [];
+  if (startRecords.some(hasStateWithPrefix)) return [];
   const deadline = Deadline.in(cleanupMs);
   const places = attachments.flatMap(({ path, source }) => [path, source]);
   const works = [

@@ -46,3 +46,18 @@ test('boot cleanup changes nothing on a node that is not set up', async (t) => {
 test('boot cleanup changes nothing on a node that boots without Pacemaker', async (t) => {
   t.strictSame(await boot(t, setUp, services), [services, services]);
 });
+
+const withRecord = (name: string) => ({ ...setUp, [`/run/resource-agents/xcatha/${name}.json`]: '{}' });
+
+// The guard of the disk runs earlier in the boot. The others remain on a passive node, where an administrator may repeat the cleanup.
+for (const record of ['flagged-device+8%3A16', 'ssh-networks', 'host-file-readings', 'xcatha-reported-shared']) {
+  test(`the record ${record} does not prevent the cleanup`, async (t) => {
+    t.strictSame(await boot(t, withRecord(record), ['pacemaker', ...services]), [['chrony'], ['chrony']]);
+  });
+}
+
+for (const record of ['vip', 'vip+xcat-vip-10.1.0.100', 'shareddata', 'db', 'services', 'services=leaving']) {
+  test(`nothing is cleaned up while a resource has the record ${record}`, async (t) => {
+    t.strictSame(await boot(t, withRecord(record), ['pacemaker', ...services]), [services, services]);
+  });
+}
