@@ -5,6 +5,7 @@ import { guideBlocks } from './support/guide-commands';
 import { follow } from './support/quick-start-steps';
 import { SanDisk } from './support/san-disk';
 import { Site } from './support/site';
+import { namesSnapshot } from './support/snapshots';
 
 // The emergency procedure of docs/guide/emergencies.md, on a pair with --device. cluster/failover has its refusals.
 
@@ -25,6 +26,7 @@ test('without Pacemaker, a host takes over from one that is off, and hands back 
   await site.waitActive('mn1');
   for (const node of [mn2, mn1]) await node.run(['systemctl', 'disable', '--now', 'pacemaker'], limit);
 
+  const ownNames = await namesSnapshot(mn1);
   const guarded = await mn1.exec(['xcatha-failover', '--activate'], limit);
   await follow(mn1, commandsMatching(guarded.stdout + guarded.stderr, /blockdev/));
   await mn1.run(mount);
@@ -47,4 +49,8 @@ test('without Pacemaker, a host takes over from one that is off, and hands back 
   await mn2.run(['systemctl', 'start', 'pacemaker'], limit);
   await site.waitActive('mn2', limit.timeoutMs);
   t.match(await site.xcat(mn2, 'nodels', 'cn9'), /^cn9$/m, 'the cluster runs the same data');
+
+  // Pacemaker does not start there, so no stop action can do the cleanup's work.
+  await mn1.boot();
+  t.equal(await namesSnapshot(mn1), ownNames, 'mn1 has its own names back after the boot');
 });
