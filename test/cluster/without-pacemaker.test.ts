@@ -21,6 +21,7 @@ test('without Pacemaker, a host takes over from one that is off, and hands back 
   t.teardown(() => disk.detach());
   const [mn1, mn2] = site.lab.nodes;
   for (const node of [mn1, mn2]) await node.run(['mkdir', '-p', directory]);
+  await disk.keepAtBoot(mn1);
   await mn1.run(mount);
   for (const node of [mn1, mn2]) await site.setUp(node.name);
   await site.waitActive('mn1');
