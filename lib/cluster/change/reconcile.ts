@@ -252,8 +252,9 @@ function setParameters(resource: Resource, live: XmlElement, notes: Notes): Nvpa
   const pairs = nvpairsOf(live, 'instance_attributes');
   const pairOf = (name: string) => pairs.find(({ attributes }) => attributes.name === name)?.attributes;
   const wanted = [...resource.params.settings, ...resource.givenDefaults.filter(({ name }) => pairOf(name))];
-  // The model has the parameters of a further address only if that address was given.
-  const isUnasked = (name: string) => notes.unasked.includes(name) && !isAddressId(resource.id);
+  // The model has the parameters of a further address only if that address was given. An empty resource replaces a deleted member.
+  const needsAll = isAddressId(resource.id) || live.children.length === 0;
+  const isUnasked = (name: string) => notes.unasked.includes(name) && !needsAll;
   // The Filesystem agent cannot mount a tag, so that is always replaced by the same device's path.
   const isKept = (name: string, value: string) =>
     resource.initial.includes(name) || (isUnasked(name) && !isDeviceTag(value));

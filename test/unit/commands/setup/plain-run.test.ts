@@ -1,5 +1,6 @@
 import { test } from 'tap';
 import { mergeModel } from '../../../../lib/cluster/change/reconcile';
+import { withWholeGroup } from '../../../../lib/cluster/change/register';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import { withClusterSettings } from '../../../../lib/cluster/state/current-record';
@@ -52,7 +53,7 @@ async function changesOf(text: string, node: string, given = {}, ofNodes = recor
   const request = requestOf(context);
   const storage = request.after && resolveStorage(request.after, cib);
   const model = buildModel(request.options, { ...request, further: [], storage, existing: readFencing(cib) });
-  return mergeModel(model, cib, request.unasked).changes;
+  return mergeModel(model, await withWholeGroup(cib), request.unasked).changes;
 }
 
 const parameters = [
@@ -118,6 +119,18 @@ test('a deleted fs-xcat comes back with the device of xcat-disk', async (t) => {
     .replace(/<primitive id="fs-xcat".*?<\/primitive>/s, '')
     .replace(/<rsc_\w+ [^>]*"fs-xcat"[^>]*\/>/g, '');
   t.match((await changesOf(without, 'mn1')).join('\n'), /add resource fs-xcat .* mounts \/dev\/mapper\/new /);
+});
+
+test('a deleted member of the group comes back with its parameters', async (t) => {
+  for (const [id, parameter] of [
+    ['xcat-vip', 'ip=10.88.0.100'],
+    ['xcat-shareddata', `directory=${record.directory}`],
+    ['xcat-db', 'database=mariadb'],
+    ['xcat-services', 'database=mariadb'],
+  ]) {
+    const without = registered.replace(new RegExp(`<primitive id="${id}".*?</primitive>`, 's'), '');
+    t.ok((await changesOf(without, 'mn1')).includes(`set ${id} ${parameter}`), id);
+  }
 });
 
 test('a group that was put on another storage resource stays there', async (t) => {
