@@ -4,7 +4,7 @@ import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
 import { durationMs } from '../lib/ocf/duration';
-import { errorText, Failure } from '../lib/ocf/failure';
+import { errorText } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { pacemakerRuns } from '../lib/pacemaker/installation';
@@ -192,10 +192,8 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
   const { deadline, log } = context;
   const dataSet = dataSetOfResource(context.instance);
   const directory = dataSet?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
-  if (directory === undefined) {
-    const text = 'parameter directory is missing or invalid, and nothing was attached here';
-    throw new Failure('bad-parameter', text);
-  }
+  // The start has refused the parameter, and has attached nothing.
+  if (directory === undefined) return;
   // Detaching is forceful while a request waits, so a pause is waited out first.
   if (hasStuckStorageRequest()) await isStorageResponsive();
   if (dataSet) await steps.saveReplacedLinks(dataSet, context);

@@ -4,7 +4,7 @@ import { interfaceProblem } from '../lib/host/network/interfaces';
 import { canonicalIp, ipFamily, ipProblem, netmaskProblem, prefixLength } from '../lib/host/network/ip-address';
 import { stallTimeoutParameter, trackActions } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
-import { Failure, tryCall } from '../lib/ocf/failure';
+import { tryCall } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { addressConflict, addressProblem, expectedNic, namesDriftOutcome } from '../lib/resources/vip/monitor';
@@ -183,10 +183,8 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
   const state = vipState.recall(context.instance);
   // The parameter may have changed since the start.
   const ip = state?.address.ip ?? (values.ip === undefined ? undefined : canonicalIp(values.ip));
-  if (ip === undefined) {
-    const text = 'parameter ip is missing or invalid, and nothing was started here';
-    throw new Failure('bad-parameter', text);
-  }
+  // The start has refused the parameter, and has changed nothing.
+  if (ip === undefined) return;
   const hostname =
     state?.hostname ?? (values.set_hostname ? (values.hostname ?? tryCall(() => shortNameOfAddress(ip))) : undefined);
   // The last seconds are reserved for the address.

@@ -333,7 +333,7 @@ async function stopRegardless(t: Test, agents: AgentNode): Promise<void> {
     succeeds(t, await agents.call('xcat-vip', 'stop', parameters), JSON.stringify(parameters));
     t.equal(await placesOf(agents), '');
   }
-  ends(t, await agents.call('xcat-vip', 'stop', {}), 6, 'bad-parameter', 'stop without parameters or saved state');
+  succeeds(t, await agents.call('xcat-vip', 'stop', {}), 'stop without parameters or saved state');
   for (const parameters of [vip, { ip }]) {
     succeeds(t, await agents.call('xcat-vip', 'start', parameters));
     await agents.node.run(['rm', '-r', '/run/resource-agents/xcatha']);

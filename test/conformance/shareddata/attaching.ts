@@ -238,5 +238,5 @@ export async function stopRegardless(t: Test, { agents }: Scene): Promise<void> 
     succeeds(t, await agents.call(agent, 'start', data));
     succeeds(t, await agents.call(agent, 'stop', parameters), JSON.stringify(parameters));
   }
-  ends(t, await agents.call(agent, 'stop', {}), 6, 'bad-parameter', 'stop without parameters or saved state');
+  succeeds(t, await agents.call(agent, 'stop', {}), 'stop without parameters or saved state');
 }

@@ -123,6 +123,14 @@ test('an unfinished data set can be started only by the set-up that is creating 
   });
 });
 
+test('the stop after a start that was refused for its parameters succeeds, and changes nothing', async (t) => {
+  const mn1 = machine(t, { files });
+  for (const wrong of [{}, { directory: 'shared' }]) {
+    t.match(await mn1.run(agent, 'start', wrong), { code: 6, reason: /^\[bad-parameter\]/ });
+    t.strictSame([await mn1.run(agent, 'stop', wrong), mn1.changes()], [success, []]);
+  }
+});
+
 const standardLinks = '/install /etc/xcat /root/.xcat /tftpboot';
 
 test('a path that was added by hand and never copied stays local, and xCAT runs', async (t) => {

@@ -42,6 +42,14 @@ test('start adds the address and then configures names; stop undoes both in reve
   t.strictSame(mn1.changes(), []);
 });
 
+test('the stop after a start that was refused for its parameters succeeds, and changes nothing', async (t) => {
+  const mn1 = machine(t, { files });
+  for (const wrong of [{}, { ip: '10.0.0.1OO' }]) {
+    t.match(await mn1.run(agent, 'start', wrong), { code: 6, reason: /^\[bad-parameter\]/ });
+    t.strictSame([await mn1.run(agent, 'stop', wrong), mn1.changes()], [success, []]);
+  }
+});
+
 test('a probe judges a misplaced address as a recurring monitor does, unless this node has not started it', async (t) => {
   const mn1 = machine(t, { files });
   const misplaced = { ...parameters, cidr_netmask: '16' };
