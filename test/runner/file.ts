@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { isUnit, usesGuests } from '../suite';
+import { extended, isUnit, usesGuests } from '../suite';
 import { type Account, isRoot } from './account';
 
 export interface Result {
@@ -61,7 +61,7 @@ export async function runFile(name: string, { tree, memory, node, env, ids }: Ac
 
 /** These limits only end a file that hangs. Files set none of their own, which a busy machine would exceed. */
 function limitSeconds(file: string): number {
-  if (usesGuests(file)) return 5400;
+  if (usesGuests(file) || extended.includes(file)) return 5400;
   return isUnit(file) ? 600 : 2700;
 }
 
