@@ -70,6 +70,8 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
   });
 
   test('after a power cut of the upgraded active node, the other node takes over', async (t) => {
+    // This release has started xcat-network without xcatha-clients, which saves the accounts.
+    if (release === '4ca9e03') for (const node of [mn2, mn1]) await moveTo(t, node);
     await mn1.run(['useradd', 'newcomer']);
     const search = ['grep', '-q', 'user:newcomer', `${site.directory}/.xcatha/luggage/host-files/index.json`];
     await waitUntil(async () => (await mn1.exec(search)).code === 0, limitMs, 'the new account is saved');
