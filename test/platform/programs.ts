@@ -89,9 +89,9 @@ const base: readonly Package[] = [
         commands: `cancel daemon-reload disable enable is-active is-enabled is-system-running kill list-jobs reset-failed restart show start
           stop try-restart`,
         // systemd 239 has none of the last three: it leaves them out of its answer, and no unit there has such a dependency.
-        properties: `Accept ActiveEnterTimestamp ActiveState BindsTo BusName DropInPaths Environment FragmentPath Id Job LoadState NRestarts Names
-          NeedDaemonReload OnFailure PartOf Requires SourcePath StateChangeTimestampMonotonic SubState TriggeredBy Triggers
-          UnitFileState Wants OnSuccess StopPropagatedFrom Upholds`,
+        properties: `Accept ActiveEnterTimestamp ActiveState BindsTo BoundBy BusName ConsistsOf DropInPaths Environment FragmentPath Id Job
+          LoadState NRestarts Names NeedDaemonReload OnFailure PartOf RequiredBy Requires SourcePath StateChangeTimestampMonotonic
+          SubState TriggeredBy Triggers UnitFileState Wants OnSuccess StopPropagatedFrom Upholds`,
       },
       'systemd-run': {
         ...launcher('--collect --description --property --service-type=forking --unit'),

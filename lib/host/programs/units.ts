@@ -150,7 +150,7 @@ const killingMs = 30_000;
  */
 export async function stopUnit(unit: string, deadline: Deadline, politeMs: number, hurry?: string): Promise<void> {
   const [{ sockets, isIdle }] = await Promise.all([stateBeforeStop(unit, deadline), jobMode(deadline)]);
-  if (isIdle && sockets.length === 0 && hasUnitEnded(unit)) return;
+  if (isIdle && hasUnitEnded(unit)) return;
   // The sockets first: a client's connection would cancel the stop, or start the service again.
   const ask = () => askToStop([...sockets, unitName(unit)], deadline, politeMs);
   // A unit in auto-restart has no process but would be started again: so systemd is told to stop it even when nothing runs.
@@ -180,12 +180,18 @@ async function clearFailure(unit: string, deadline: Deadline): Promise<void> {
   if (crashed.test(state)) await systemctl(['reset-failed', unitName(unit)], deadline);
 }
 
-/** A unit is idle if systemd says that it is inactive, and that no job waits to start it. */
+/** The units that may start a unit, and those to which systemd passes its stop on, even if it is inactive. */
+const relations = ['TriggeredBy', 'ConsistsOf', 'RequiredBy', 'BoundBy'];
+
+/** A unit is idle if a stop would do nothing: it is inactive, no job waits to start it, and it has none of the `relations`. */
 async function stateBeforeStop(unit: string, deadline: Deadline): Promise<{ sockets: string[]; isIdle: boolean }> {
-  const { stdout } = await systemctl(['show', '--property=ActiveState,Job,TriggeredBy', unitName(unit)], deadline);
+  const properties = ['ActiveState', 'Job', ...relations].join();
+  const { stdout } = await systemctl(['show', `--property=${properties}`, unitName(unit)], deadline);
+  const values = (name: string): string[] => new RegExp(`^${name}=(.+)`, 'm').exec(stdout)?.[1]?.split(' ') ?? [];
+  const isAlone = relations.every((name) => values(name).length === 0);
   return {
-    sockets: stdout.match(/[\w:.@-]+\.socket(?!\S)/g) ?? [],
-    isIdle: /^ActiveState=inactive$/m.test(stdout) && !/^Job=[1-9]/m.test(stdout),
+    sockets: values('TriggeredBy').filter((name) => name.endsWith('.socket')),
+    isIdle: isAlone && /^ActiveState=inactive$/m.test(stdout) && !/^Job=[1-9]/m.test(stdout),
   };
 }
 

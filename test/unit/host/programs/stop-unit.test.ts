@@ -43,6 +43,9 @@ for (const [situation, state, expected] of [
     'ActiveState=inactive\nJob=\nTriggeredBy=server.socket',
     ['systemctl stop server.socket server.service'],
   ],
+  ['has a timer', 'ActiveState=inactive\nJob=\nTriggeredBy=server.timer', ['systemctl stop server.service']],
+  ['has a part', 'ActiveState=inactive\nJob=\nConsistsOf=helper.service', ['systemctl stop server.service']],
+  ['another requires', 'ActiveState=inactive\nJob=\nRequiredBy=client.service', ['systemctl stop server.service']],
   ['is in an unknown state', '', ['systemctl stop server.service']],
 ] as const) {
   test(`the stop of a unit without processes that ${situation}`, async (t) => {
