@@ -46,6 +46,12 @@ export async function stopDisk(record: DiskRecord, context: ActionContext): Prom
   await guardDisk(context.deadline.reserving(reserveMs)).catch(asWarning(log, `${record.path} was not made read-only`));
 }
 
+/** The stop without a record or a directory. It cannot tell who may use the disk, so it ends nothing. @throws Failure `disk-busy`. */
+export async function requireFreeDisk(path: string, deadline: Deadline): Promise<void> {
+  const device = await busyDevice({ path, seen: undefined }, deadline);
+  if (device) throw new Failure('disk-busy', `${device.real} is in use, and parameter directory is missing or invalid`);
+}
+
 /** Pacemaker also stops a resource that has been deleted, while the Filesystem resource keeps running. */
 async function isBeingDeleted({ directory }: DiskRecord, { instance, deadline }: ActionContext): Promise<boolean> {
   return hostMountAt(directory) !== undefined && !(await isBelowAnotherResource(instance, deadline));
@@ -76,7 +82,10 @@ async function freeDisk(record: DiskRecord, context: ActionContext): Promise<voi
 }
 
 /** The disk's device, unless it is free or gone. */
-async function busyDevice(record: DiskRecord, deadline: Deadline): Promise<BlockDevice | undefined> {
+async function busyDevice(
+  record: Pick<DiskRecord, 'path' | 'seen'>,
+  deadline: Deadline,
+): Promise<BlockDevice | undefined> {
   // A device that multipath has claimed as one of its paths cannot be mounted itself.
   const isMountable = (device: BlockDevice) => stackedDevices(device).length === 0;
   const recorded = recordedDevice(record.seen);

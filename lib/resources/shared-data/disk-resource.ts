@@ -34,11 +34,12 @@ export function withDiskResource<Values extends DiskValues & { directory: string
     async stop(values, context) {
       if (data.isStarted(context.instance)) return data.stop(values, context);
       const { describeDisk, diskRecords } = await import('./disk-record.js');
-      const { stopDisk } = await import('./disk-actions.js');
+      const { requireFreeDisk, stopDisk } = await import('./disk-actions.js');
       const { device, directory } = values;
       const recorded = diskRecords.recall(context.instance);
       if (recorded) return stopDisk(recorded, context);
       if (device && directory) return stopDisk(describeDisk(device, trimSlash(directory)), context);
+      if (device) return requireFreeDisk(device, context.deadline);
       return data.stop(values, context);
     },
 

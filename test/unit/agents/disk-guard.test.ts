@@ -1,10 +1,11 @@
 import fs from 'node:fs';
+import { constants } from 'node:os';
 import { basename, dirname } from 'node:path';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { guardDisk, removeGuard, updateGuard } from '../../../lib/resources/shared-data/disk-guard';
-import { machine } from './machine';
+import { machine, type Program } from './machine';
 
 const byUuid = '/dev/disk/by-uuid/0c5a';
 const numbersOf = { sdb: '8:16', sdc: '8:32', 'dm-0': '253:0' };
@@ -27,7 +28,7 @@ function link(path: string, name: string): void {
 }
 
 /** A host on which the disk's name leads to sdb. `refusals` says how often each driver refuses to clear the flag. */
-function host(t: Test, refusals: Record<string, number> = {}) {
+function host(t: Test, refusals: Record<string, number> = {}, programs: Record<string, Program> = {}) {
   const blockdev = (args: readonly string[]) => {
     const name = basename(args.at(-1) ?? '');
     if (args.includes('--setrw') && refusals[name]-- > 0) return { code: 1, stderr: 'BLKROSET: No such device' };
@@ -35,7 +36,10 @@ function host(t: Test, refusals: Record<string, number> = {}) {
     return undefined;
   };
   const { statSync } = fs;
-  const node = machine(t, { programs: { blockdev, perl: blockdev }, files: { '/etc/udev/rules.d/none': '' } });
+  const node = machine(t, {
+    programs: { blockdev, perl: blockdev, ...programs },
+    files: { '/etc/udev/rules.d/none': '' },
+  });
   const simulatedStat = fs.statSync;
   const stat = (path, options) => {
     const stats = simulatedStat(path, options);
@@ -52,7 +56,9 @@ function host(t: Test, refusals: Record<string, number> = {}) {
     write(sysfs(name, 'ro'), '0\n');
   }
   link(byUuid, 'sdb');
-  return { start: () => node.run(agent, 'start', { directory: '/srv/xcat', device: byUuid }, 0, 'xcat-disk') };
+  const run = (action: 'start' | 'stop', directory = '/srv/xcat') =>
+    node.run(agent, action, { directory, device: byUuid }, 0, 'xcat-disk');
+  return { run, start: () => run('start') };
 }
 
 const flagged = () => Object.keys(numbersOf).filter((name) => fs.readFileSync(sysfs(name, 'ro'), 'utf8') === '1\n');
@@ -149,4 +155,13 @@ test('a former device that is offline does not fail a start, and is cleared late
   refusals.sdb = 0;
   await guardDisk(soon());
   t.strictSame(flagged(), []);
+});
+
+test('with an invalid directory, the stop of xcat-disk succeeds only if the disk is free', async (t) => {
+  let errorOfOpen = 0;
+  const node = host(t, {}, { perl: () => String(errorOfOpen) });
+  t.match(await node.run('start', 'srv/xcat'), { code: 6 });
+  t.strictSame(await node.run('stop', 'srv/xcat'), { code: 0, reason: '' });
+  errorOfOpen = constants.errno.EBUSY;
+  t.match(await node.run('stop', 'srv/xcat'), { code: 1, reason: '[disk-busy] /dev/sdb is in use' });
 });
