@@ -46,6 +46,7 @@ for (const [situation, state, expected] of [
   ['has a timer', 'ActiveState=inactive\nJob=\nTriggeredBy=server.timer', ['systemctl stop server.service']],
   ['has a part', 'ActiveState=inactive\nJob=\nConsistsOf=helper.service', ['systemctl stop server.service']],
   ['another requires', 'ActiveState=inactive\nJob=\nRequiredBy=client.service', ['systemctl stop server.service']],
+  ['another is bound to', 'ActiveState=inactive\nJob=\nBoundBy=client.service', ['systemctl stop server.service']],
   ['is in an unknown state', '', ['systemctl stop server.service']],
 ] as const) {
   test(`the stop of a unit without processes that ${situation}`, async (t) => {
