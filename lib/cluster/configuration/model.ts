@@ -170,6 +170,7 @@ export const groupId = 'g-xcat';
 export const orderId = 'g-xcat-after-storage';
 export const startOrderId = 'g-xcat-after-storage-start';
 export const colocationId = 'g-xcat-with-storage';
+export const preferenceId = 'g-xcat-prefers';
 /** The id of a ban is the resource's id, this, and the node's name. */
 export const banInfix = '-not-on-';
 /** The id prefix of the group's bans. The node's name follows. */
@@ -253,7 +254,7 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
       'with-rsc-role': storage.promoted ? promoted : 'Started',
     },
     locations: notOn && banned.flatMap((rsc) => bansOf(rsc, notOn)),
-    preference: prefer === undefined ? undefined : { id: 'g-xcat-prefers', rsc: groupId, node: prefer, score: '50' },
+    preference: prefer === undefined ? undefined : { id: preferenceId, rsc: groupId, node: prefer, score: '50' },
     fences: fences.map((request) => buildFence(request, fencing)),
     arbiter: buildArbiter(options, ping, existing, fencing),
     connectivity: ping && buildConnectivity(ping),

@@ -1,7 +1,9 @@
 import { Refusal } from '../../changes/runner/refusal';
+import { pingId, preferenceId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
 import { withClusterSettings } from '../../cluster/state/current-record';
 import { isStarted } from '../../cluster/state/status';
+import { unsetTuningProperties } from '../../cluster/state/tuning';
 import { features } from '../../features/features';
 import { isProblem } from '../../findings/finding';
 import { type Fact, requiredValue, valueIfKnown } from '../../inspection/fact';
@@ -11,8 +13,8 @@ import { databaseTool, tar, toolFacts } from '../../inspection/facts/tools';
 import type { FactQueries } from '../../inspection/queries';
 import { toolFinding } from '../../inspection/rules/host';
 import { Deadline } from '../../ocf/deadline';
-import type { OptionTexts } from '../../options';
-import type { Cib } from '../../pacemaker/cib';
+import { type OptionTexts, optionTable } from '../../options';
+import { type Cib, findConstraint, resourceParameters } from '../../pacemaker/cib';
 import { provisionerFor } from '../../resources/database/provisioners';
 import { readOwner } from '../../resources/shared-data/owner';
 import { dataSetInUse } from '../../xcat/attached-data';
@@ -91,6 +93,7 @@ export function setupOptionsForRestore(settings: Settings, record: NodeRecord, c
     database,
     attach,
     tuneCluster,
+    ...(cib && clusterWideOptions(cib)),
     hostname: settings.hostname ?? record.hostname,
     netmask: String(settings.prefix ?? record.prefix),
     ...ofFeatures,
@@ -99,4 +102,16 @@ export function setupOptionsForRestore(settings: Settings, record: NodeRecord, c
     mountOptions: filesystem?.options,
   };
   return Object.fromEntries(Object.entries(texts).filter(([, text]) => text !== undefined && String(text) !== ''));
+}
+
+/** These options apply to the pair, but only the host on which they were given has recorded them. */
+function clusterWideOptions(cib: Cib): OptionTexts {
+  const ping = resourceParameters(cib, pingId)?.host_list;
+  const prefer = findConstraint(cib, preferenceId)?.attributes.node;
+  return {
+    // The ping agent also takes names, which a restore would refuse.
+    ...(ping && !optionTable.ping.problem(ping) && { ping }),
+    ...(prefer && { prefer }),
+    ...(unsetTuningProperties(cib).length === 0 && { tuneCluster: true }),
+  };
 }

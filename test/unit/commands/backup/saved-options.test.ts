@@ -1,0 +1,45 @@
+import { test } from 'tap';
+import { buildModel } from '../../../../lib/cluster/configuration/model';
+import { render } from '../../../../lib/cluster/configuration/render';
+import { setupOptionsForRestore } from '../../../../lib/commands/backup/running-pair';
+import { readOptions } from '../../../../lib/commands/setup/read-options';
+import { requestedSettings } from '../../../../lib/inspection/facts/settings';
+import { parseCib } from '../../../../lib/pacemaker/cib';
+import { cibText, sectionOf, templates } from '../../cluster/sources';
+import { options, record } from '../setup/samples';
+
+const earlier = { prefer: 'mn1', ping: ['10.88.0.250'], tuneCluster: true };
+
+/** The CIB of a pair that was set up with these options. */
+function cibWith(given: object) {
+  const xml = render(buildModel(record, given), 'cib', templates);
+  const properties = /<crm_config>.*<\/crm_config>/s.exec(xml)?.[0] ?? '<crm_config/>';
+  const text = cibText(sectionOf(xml, 'resources'), sectionOf(xml, 'constraints'));
+  return parseCib(text.replace(/<crm_config>.*<\/crm_config>|<crm_config\/>/s, properties));
+}
+
+/** What a restore reads from the backup of a host with this record. */
+function saved(recorded: object, cib) {
+  const texts = setupOptionsForRestore(requestedSettings(options), { ...record, ...recorded }, cib);
+  const { prefer, ping, tuneCluster } = readOptions(texts);
+  return { prefer, ping, tuneCluster };
+}
+
+test('a backup has the options that were given on the other host', async (t) => {
+  const given = { prefer: 'mn2', ping: ['10.88.0.251', '10.88.0.252'], tuneCluster: true };
+  const cib = await cibWith(given);
+  t.strictSame(saved({}, cib), given, 'this host has joined without options');
+  t.strictSame(saved(earlier, cib), given, 'this host has recorded earlier values');
+});
+
+test('a backup lacks the options that were never given', async (t) => {
+  t.strictSame(saved({}, await cibWith({})), { prefer: undefined, ping: undefined, tuneCluster: undefined });
+});
+
+test('a name that was put into the ping resource is not saved, because a restore would refuse it', async (t) => {
+  t.strictSame(saved(earlier, await cibWith({ ping: ['gateway'] })).ping, earlier.ping);
+});
+
+test('without a cluster, a backup has the recorded options', async (t) => {
+  t.strictSame(saved(earlier, undefined), earlier);
+});
