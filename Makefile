@@ -28,6 +28,7 @@ datadir   := $(DESTDIR)$(PREFIX)/share/xcatha
 sharedir  := $(DESTDIR)$(PREFIX)/share
 unitsdir  := $(DESTDIR)$(PREFIX)/lib/systemd/system
 firewall  := $(DESTDIR)$(PREFIX)/lib/firewalld/services/xcatha.xml
+nmscript  := $(DESTDIR)$(PREFIX)/lib/NetworkManager/dispatcher.d/90-xcatha
 docdir    := $(sharedir)/doc/xcatha
 
 AGENTS   := xcat-vip xcat-shareddata xcat-db xcat-services
@@ -95,6 +96,8 @@ install: build $(if $(DESTDIR),,runnable) ## install below DESTDIR and PREFIX
 	install -m 755 packaging/monitoring/mail-alert $(datadir)
 	install -m 644 packaging/monitoring/xcatha.rules.yml packaging/monitoring/rsyslog.conf packaging/packages/remove-disk-guard.sh $(datadir)
 	install -D -m 644 packaging/firewalld/xcatha.xml $(firewall)
+	install -d $(dir $(nmscript))
+	sed 's,@PREFIX@,$(PREFIX),' packaging/networkmanager/90-xcatha > $(nmscript) && chmod 755 $(nmscript)
 	install -m 644 $(PAGES) $(NOTICES) $(docdir)
 	install -m 644 docs/*.md docs/*.svg $(docdir)/docs
 	cd docs && find ansible guide -type f -exec install -D -m 644 {} $(abspath $(docdir))/docs/{} \;
@@ -108,7 +111,7 @@ uninstall: ## remove the installed files
 	rm -f $(addprefix $(sharedir)/man/man8/,$(addsuffix .8,$(COMMANDS) $(FENCING))) $(AGENTS:%=$(sharedir)/man/man7/ocf_xcat_%.7) $(sharedir)/man/man5/xcatha.conf.5
 	rm -f $(UNITS:%=$(unitsdir)/%) $(unitsdir)/basic.target.wants/xcatha-tidy.service $(addprefix $(unitsdir)/pacemaker.service.wants/,$(filter %.timer,$(UNITS)))
 	rm -f $(unitsdir)/sysinit.target.wants/xcatha-disk.service
-	rm -f $(COMMANDS:%=$(sharedir)/bash-completion/completions/%) $(firewall)
+	rm -f $(COMMANDS:%=$(sharedir)/bash-completion/completions/%) $(firewall) $(nmscript)
 	rm -rf $(libexec) $(datadir) $(docdir) $(sharedir)/crmsh/scripts/xcat-mn
 	-rmdir $(agentsdir)
 
@@ -215,7 +218,7 @@ test-versions: ## run the tests with other versions of the programs that xcatha 
 	RESUME=1 node build/js/test/run.js $(if $(FILES),,versions)
 
 # A staged RUNTIME=node installation, for the conformance tests.
-build/node.stamp: build/node/xcatha build/node/THIRD-PARTY-NOTICES $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/units/*) $(PAGES)
+build/node.stamp: build/node/xcatha build/node/THIRD-PARTY-NOTICES $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/networkmanager/* packaging/units/*) $(PAGES)
 	rm -rf build/root-node
 	$(MAKE) --no-print-directory install RUNTIME=node DESTDIR=build/root-node
 	@touch $@
@@ -258,7 +261,7 @@ export LAB_XCAT
 .PHONY: trees
 trees: build/root.stamp $(if $(LAB_XCAT),,xcat-double)
 
-build/root.stamp: $(PROGRAM) $(NOTICES) $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/units/*) $(PAGES)
+build/root.stamp: $(PROGRAM) $(NOTICES) $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/networkmanager/* packaging/units/*) $(PAGES)
 	rm -rf build/root
 	$(MAKE) --no-print-directory install DESTDIR=build/root
 	@touch $@

@@ -18,6 +18,7 @@ quickStartTests({
   packageKind: 'rpm',
   drivers: { postgresql: 'perl-DBD-Pg', mariadb: 'perl-DBD-MySQL' },
   restartNetwork: 'firewall-cmd --reload && systemctl restart NetworkManager && nm-online --wait-for-startup',
+  resetsHostname: true,
 
   async isAsInstalled(t, node) {
     t.match(await node.run(['nmcli', '--terse', 'device']), /^eth0:ethernet:connected:eth0$/m);

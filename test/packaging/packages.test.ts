@@ -20,6 +20,7 @@ const wanted = [
   '/usr/lib/systemd/system/basic.target.wants/xcatha-tidy.service',
   '/usr/lib/systemd/system/pacemaker.service.wants/xcatha-retry.timer',
   '/usr/lib/firewalld/services/xcatha.xml',
+  '/usr/lib/NetworkManager/dispatcher.d/90-xcatha',
   '/usr/share/doc/xcatha/README.md',
   '/usr/share/doc/xcatha/THIRD-PARTY-NOTICES',
   '/usr/share/doc/xcatha/docs/guide/install.md',

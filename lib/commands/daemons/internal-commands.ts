@@ -119,6 +119,13 @@ const roles: Readonly<Record<string, Role>> = {
     await (await import('../../resources/services/actions/review-config.js')).execStartPostHook(unit);
   },
 
+  // Started by NetworkManager, after it has set the host name.
+  async hostname({ say }) {
+    const { Deadline } = await import('../../ocf/deadline.js');
+    const { renewVirtualHostname } = await import('../../resources/vip/network-managers.js');
+    await renewVirtualHostname(Deadline.in(20_000), say);
+  },
+
   // Started by xCAT's programs, before a command.
   async guard({ args: [command = '', where], say }) {
     return (await import('./admit-command.js')).admitCommand(command, where === 'in-xcatd', say);

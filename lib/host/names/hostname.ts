@@ -40,6 +40,11 @@ function savedHostname(): SavedHostname | undefined {
   return ifValid(loadState(runRecords.hostname), { own: anyText, given: anyText });
 }
 
+/** The name that `setTemporaryHostname` has given this node, until `restoreHostname`. */
+export function temporaryHostname(): string | undefined {
+  return savedHostname()?.given;
+}
+
 /** What is wrong with a text as a host name (RFC 1123). */
 export function hostNameProblem(text: string): string | undefined {
   const parts = text.split('.');

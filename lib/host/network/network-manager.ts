@@ -12,7 +12,7 @@ const runtimeFile = '/run/NetworkManager/conf.d/zz-xcatha.conf';
 
 /**
  * Stops NetworkManager from managing the items that are true, and lets it manage the others again. It reads `hostname-mode` only when it
- * starts.
+ * starts, so until then its dispatcher script 90-xcatha sets the host name again.
  * @throws Failure as runOk; system errors.
  */
 export async function protectFromNetworkManager(

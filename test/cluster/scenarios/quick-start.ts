@@ -36,6 +36,8 @@ export interface Distribution {
   aroundSetup?(t: Test, site: Site, setUpFirst: () => Promise<string>): Promise<void>;
   /** Restarts the programs that manage the network, as an upgrade does, and waits for them. */
   readonly restartNetwork: string;
+  /** Whether they set the host name when an address changes. */
+  readonly resetsHostname?: boolean;
 }
 
 export function quickStartTests(distribution: Distribution): void {
@@ -119,6 +121,18 @@ export function quickStartTests(distribution: Distribution): void {
     await follow(mn2, onSecond);
     observer = Observer.watch(site);
     await clusterServes(t, mn1);
+  });
+
+  test('the active node keeps its name when an address changes', async (t) => {
+    // NetworkManager reads the kernel's host name only while systemd-hostnamed, which ends when it is idle, does not run.
+    await type(mn1, 'systemctl stop systemd-hostnamed');
+    const since = (await mn1.run(['date', '+@%s'])).trim();
+    await type(mn1, 'ip address add 192.0.2.1/32 dev eth0 && ip address delete 192.0.2.1/32 dev eth0');
+    const journal = () => mn1.run(['journalctl', `--since=${since}`]);
+    if (distribution.resetsHostname) {
+      await waitFor(journal, (text) => text.includes('the host name is xcatmn again'), 'the name is set again');
+    }
+    t.equal(await mn1.run(['hostname']), 'xcatmn\n');
   });
 
   test('a restart of the network manager changes nothing', async (t) => {

@@ -2,9 +2,13 @@ import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-vip';
 import { listDir, readLocalFile } from '../../../lib/host/files/local-file';
+import { currentHostname, setTemporaryHostname } from '../../../lib/host/names/hostname';
 import { undoNameEdits } from '../../../lib/host/names/name-service';
 import { resolvConfOverride } from '../../../lib/host/network/network-manager';
 import { networkdLink } from '../../../lib/host/network/networkd';
+import { runOk } from '../../../lib/host/programs/run';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { renewVirtualHostname } from '../../../lib/resources/vip/network-managers';
 import { type MachineOptions, machine } from './machine';
 
 const files = {
@@ -230,6 +234,27 @@ test('NetworkManager leaves resolv.conf alone from the start to the stop, also i
   mkdirSync('/etc/NetworkManager/conf.d');
   writeFileSync('/etc/NetworkManager/conf.d/90-dns.conf', '[main]\ndns=none\n');
   t.equal(resolvConfOverride(), undefined);
+});
+
+test('only the active node gets the virtual host name back after NetworkManager has reset it', async (t) => {
+  const mn1 = machine(t, { files });
+  const said: string[] = [];
+  async function changesAfterReset() {
+    await runOk('hostname', ['mn1'], { timeoutMs: 5000 });
+    mn1.changes();
+    await renewVirtualHostname(Deadline.in(5000), (line) => said.push(line));
+    return mn1.changes();
+  }
+  t.strictSame(await changesAfterReset(), [], 'before the start');
+  await mn1.run(agent, 'start', parameters);
+  t.strictSame([await changesAfterReset(), said], [['hostname mn'], ['the host name is mn again']]);
+  t.strictSame(await mn1.run(agent, 'monitor', parameters), success);
+  await mn1.run(agent, 'stop', parameters);
+  t.equal(currentHostname(), 'mn1');
+  t.strictSame(await changesAfterReset(), [], 'after the stop');
+
+  await setTemporaryHostname('mn', Deadline.in(5000));
+  t.strictSame(await changesAfterReset(), [], 'after a removal that has kept the name');
 });
 
 const stub = '/run/systemd/resolve/stub-resolv.conf';
