@@ -1,9 +1,9 @@
 import { Refusal } from '../../changes/runner/refusal';
 import { pingId, preferenceId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
+import { propertySets, readPropertySet } from '../../cluster/property-set';
 import { withClusterSettings } from '../../cluster/state/current-record';
 import { isStarted } from '../../cluster/state/status';
-import { unsetTuningProperties } from '../../cluster/state/tuning';
 import { features } from '../../features/features';
 import { isProblem } from '../../findings/finding';
 import { type Fact, requiredValue, valueIfKnown } from '../../inspection/fact';
@@ -105,13 +105,13 @@ export function setupOptionsForRestore(settings: Settings, record: NodeRecord, c
 }
 
 /** These options apply to the pair, but only the host on which they were given has recorded them. */
-function clusterWideOptions(cib: Cib): OptionTexts {
+function clusterWideOptions(cib: Cib) {
   const ping = resourceParameters(cib, pingId)?.host_list;
-  const prefer = findConstraint(cib, preferenceId)?.attributes.node;
   return {
     // The ping agent also takes names, which a restore would refuse.
     ...(ping && !optionTable.ping.problem(ping) && { ping }),
-    ...(prefer && { prefer }),
-    ...(unsetTuningProperties(cib).length === 0 && { tuneCluster: true }),
+    // The recorded node may have been replaced since.
+    prefer: findConstraint(cib, preferenceId)?.attributes.node,
+    ...(readPropertySet(cib, propertySets.tuning) && { tuneCluster: true }),
   };
 }

@@ -1,6 +1,5 @@
 import { tuningProperties } from '../../cluster/configuration/model';
 import { optInProblem, registeredParameters } from '../../cluster/state/group';
-import { unsetTuningProperties } from '../../cluster/state/tuning';
 import {
   type Finding,
   listText,
@@ -15,7 +14,7 @@ import { onlyIfNodeGone, remedy } from '../../findings/remedy';
 import { addressesOfName } from '../../host/names/name-service';
 import { findVipInNetwork } from '../../host/network/virtual-address';
 import { startClusterAdvice } from '../../pacemaker/access';
-import { type Cib, isBannedFrom, primitives } from '../../pacemaker/cib';
+import { type Cib, clusterProperty, isBannedFrom, primitives } from '../../pacemaker/cib';
 import { corosyncNodes, missingNodeNames, ringAddresses } from '../../pacemaker/corosync';
 import { isSameNode } from '../../pacemaker/fencing/devices';
 import { isReleaseBefore, releaseNumber } from '../../pacemaker/release';
@@ -121,8 +120,12 @@ export const clusterChecks: readonly Check[] = [
   check('cluster-tuning', 'optional cluster properties for a fast takeover', (facts) => {
     const { cib } = clusterOrSkip(facts);
     settingsOrSkip(facts);
-    const unset = unsetTuningProperties(cib);
-    if (unset.length === 0) return ok(Object.keys(tuningProperties).join(', '));
+    const names = Object.keys(tuningProperties);
+    // Pacemaker 3.0.2 has renamed stonith-max-attempts.
+    const isSet = (name: string) =>
+      clusterProperty(cib, name) ?? clusterProperty(cib, name.replace('stonith-', 'fencing-'));
+    const unset = names.filter((name) => !isSet(name));
+    if (unset.length === 0) return ok(names.join(', '));
     return ok(
       `not set: ${listText(unset)}`,
       'recommended: run xcatha-setup again with --tune-cluster; by default Pacemaker pauses fencing after 10 failed attempts, and a takeover is slower on a busy node',

@@ -1,5 +1,6 @@
 import { test } from 'tap';
-import { buildModel } from '../../../../lib/cluster/configuration/model';
+import { tuningRecordXml } from '../../../../lib/cluster/change/tuning-record';
+import { buildModel, tuningProperties } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import { setupOptionsForRestore } from '../../../../lib/commands/backup/running-pair';
 import { readOptions } from '../../../../lib/commands/setup/read-options';
@@ -10,11 +11,13 @@ import { options, record } from '../setup/samples';
 
 const earlier = { prefer: 'mn1', ping: ['10.88.0.250'], tuneCluster: true };
 
+const tuning = Object.entries(tuningProperties).map(([name, value]) => ({ id: name, name, value }));
+
 /** The CIB of a pair that was set up with these options. */
-function cibWith(given: object) {
+function cibWith(given: { tuneCluster?: boolean; prefer?: string; ping?: string[] }) {
   const xml = render(buildModel(record, given), 'cib', templates);
-  const properties = /<crm_config>.*<\/crm_config>/s.exec(xml)?.[0] ?? '<crm_config/>';
   const text = cibText(sectionOf(xml, 'resources'), sectionOf(xml, 'constraints'));
+  const properties = given.tuneCluster ? tuningRecordXml(tuning) : '<crm_config/>';
   return parseCib(text.replace(/<crm_config>.*<\/crm_config>|<crm_config\/>/s, properties));
 }
 
@@ -34,6 +37,10 @@ test('a backup has the options that were given on the other host', async (t) => 
 
 test('a backup lacks the options that were never given', async (t) => {
   t.strictSame(saved({}, await cibWith({})), { prefer: undefined, ping: undefined, tuneCluster: undefined });
+});
+
+test('a backup lacks a preference that has ended, since a restore would refuse a node that is gone', async (t) => {
+  t.equal(saved(earlier, await cibWith({})).prefer, undefined);
 });
 
 test('a name that was put into the ping resource is not saved, because a restore would refuse it', async (t) => {
