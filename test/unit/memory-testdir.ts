@@ -6,6 +6,8 @@ import type { Test } from 'tap';
  * refuses. So use it only where the product does not judge the real path.
  */
 export function memoryTestdir(t: Test): string {
-  t.testdirName = join(process.env.MEMORY_TESTDIRS, basename(t.testdirName));
+  // Only the runner provides the directory, and releases/record.ts runs without it.
+  const { MEMORY_TESTDIRS: memory } = process.env;
+  if (memory) t.testdirName = join(memory, basename(t.testdirName));
   return t.testdir();
 }
