@@ -107,9 +107,10 @@ export function setupOptionsForRestore(settings: Settings, record: NodeRecord, c
 /** These options apply to the pair, but only the host on which they were given has recorded them. */
 function clusterWideOptions(cib: Cib) {
   const ping = resourceParameters(cib, pingId)?.host_list;
+  // The ping agent also takes names, which a restore would refuse.
+  const hasNames = ping !== undefined && optionTable.ping.problem(ping) !== undefined;
   return {
-    // The ping agent also takes names, which a restore would refuse.
-    ...(ping && !optionTable.ping.problem(ping) && { ping }),
+    ...(!hasNames && { ping }),
     // The recorded node may have been replaced since.
     prefer: findConstraint(cib, preferenceId)?.attributes.node,
     ...(readPropertySet(cib, propertySets.tuning) && { tuneCluster: true }),

@@ -43,6 +43,10 @@ test('a backup lacks a preference that has ended, since a restore would refuse a
   t.equal(saved(earlier, await cibWith({})).prefer, undefined);
 });
 
+test('a backup lacks the addresses of a ping resource that was deleted, which may no longer answer', async (t) => {
+  t.equal(saved(earlier, await cibWith({})).ping, undefined);
+});
+
 test('a name that was put into the ping resource is not saved, because a restore would refuse it', async (t) => {
   t.strictSame(saved(earlier, await cibWith({ ping: ['gateway'] })).ping, earlier.ping);
 });
