@@ -5,8 +5,8 @@ import { dropInFiles, iniSetting } from '../files/ini-file';
 import { isInstalled, runOk } from '../programs/run';
 import { unitProcesses } from '../programs/unit-processes';
 
-// NetworkManager rewrites /etc/resolv.conf whenever a connection changes, and resets the host name when it restarts. A file in its runtime
-// configuration stops both. No connection is touched: reapplying one removes the virtual address.
+// NetworkManager rewrites /etc/resolv.conf whenever a connection changes, and resets the host name when it restarts or an address changes.
+// A file in its runtime configuration turns both off. No connection is touched: reapplying one removes the virtual address.
 
 const runtimeFile = '/run/NetworkManager/conf.d/zz-xcatha.conf';
 
