@@ -18,14 +18,15 @@ export async function check(node: LabNode): Promise<Finding[]> {
   return JSON.parse(stdout) as Finding[];
 }
 
-/** The findings whose state is problem or unknown. Repeats a check that only ran out of time waiting for xcatd, as on a slow guest. */
+/** The findings whose state is problem or unknown. Repeats a check that only ran out of time, as on a slow guest. */
 export async function problemsOf(node: LabNode): Promise<string[]> {
   const isLate = ({ state, evidence }: Finding) =>
-    state === 'unknown' && evidence.includes('xcatd has not answered in');
+    state === 'unknown' && /has not answered in|timed out/.test(evidence);
   const found = await waitFor(
     async () => (await check(node)).filter(({ state }) => state === 'problem' || state === 'unknown'),
     (findings) => findings.length === 0 || !findings.every(isLate),
-    'xcatd answers a check in time',
+    'a check gets all its answers in time',
+    600_000,
   );
   return found.map(({ id, evidence }) => `${id}: ${evidence}`);
 }
