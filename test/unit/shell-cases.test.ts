@@ -19,3 +19,9 @@ test('every case has a command', async (t) => {
   const unused = cases.filter((one) => commandsOf(one, inManual).length === 0);
   t.strictSame(unused, []);
 });
+
+test('every case gives its action all values', async (t) => {
+  const commands = cases.flatMap((one) => commandsOf(one, inManual));
+  const incomplete = commands.filter((command) => command.includes('undefined'));
+  t.strictSame(incomplete, []);
+});

@@ -129,7 +129,15 @@ export const cases: readonly ShellCase[] = [
   },
   { action: { endNodeMaintenance: 'mn1' }, ...undoesNodeAttribute('maintenance') },
   {
-    action: { createDevice: { id: 'fence-xcatha', agent: 'fence_xcatha', parameters: 'ip=10.0.0.100' } },
+    action: {
+      createDevice: {
+        id: 'fence-xcatha',
+        agent: 'fence_xcatha',
+        parameters: 'ip=10.0.0.100',
+        monitor: 'interval=60s timeout=60s',
+        meta: 'failure-timeout=5min',
+      },
+    },
     adds: pairOf('fence-xcatha', 'target-role', 'Stopped'),
   },
   {
@@ -138,7 +146,7 @@ export const cases: readonly ShellCase[] = [
     adds: '//fencing-level[@target="mn2"][@index="1"][@devices="fence-xcatha,fence-mn1"]',
   },
   { manual: /configure alert/, adds: '//alert[recipient]/select/select_attributes/attribute[@name="xcatha-ready"]' },
-  { manual: /alert create/, adds: '//alert[@id="xcat-alert"]' },
+  { manual: /alert create id=/, adds: '//alert[@id="xcat-alert"]' },
   { manual: /alert recipient add/, given: withAlert, adds: '//recipient[@value="admin@cluster.example"]' },
   { manual: /(delete|remove) xcat-alert/, given: withAlert, removes: '//alert' },
 ];

@@ -7,10 +7,10 @@ import { ensureCached } from '../../lab/image';
 import { cacheDirectory } from '../../lab/paths';
 import { ensurePrograms } from '../../lab/prerequisites';
 
-// No daemon runs in the image. The shells only ask Pacemaker's daemons for their meta-data. Node needs libstdc++.
+// No daemon runs in the image. The shells only ask Pacemaker's daemons for their meta-data. Node needs the two libraries.
 const options = [
   '--variant=essential',
-  '--include=pcs,crmsh,pacemaker,libstdc++6',
+  '--include=pcs,crmsh,pacemaker,libstdc++6,libatomic1',
   '--dpkgopt=force-unsafe-io',
   ...['man', 'locale', 'doc'].map((name) => `--dpkgopt=path-exclude=/usr/share/${name}/*`),
 ];
