@@ -118,14 +118,13 @@ test('the options saved in a backup are valid set-up options', async (t) => {
   const extraVips = ['10.1.0.100/24,eth1,xcatmn-bmc', 'fd00::100/64,eth0'];
   const saved = setupOptionsForRestore(
     requestedSettings({ ...options, extraVips }),
-    { ...record, ping: ['10.0.0.1', '10.0.0.2'], filesystem: { device: '/dev/drbd0', type: 'xfs' } },
+    { ...record, filesystem: { device: '/dev/drbd0', type: 'xfs' } },
     (await drbdPair()).cib,
   );
   const drbdAddresses = ['mn1=10.9.0.1', 'mn2=10.9.0.2'];
   t.has(readOptions(saved), {
     ip: options.ip,
     extraVips,
-    ping: ['10.0.0.1', '10.0.0.2'],
     fstype: 'xfs',
     drbdAddresses,
   });
