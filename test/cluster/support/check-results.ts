@@ -21,7 +21,7 @@ export async function check(node: LabNode): Promise<Finding[]> {
 /** The findings whose state is problem or unknown. Repeats a check that only ran out of time, as on a slow guest. */
 export async function problemsOf(node: LabNode): Promise<string[]> {
   const isLate = ({ state, evidence }: Finding) =>
-    state === 'unknown' && /has not answered in|timed out/.test(evidence);
+    state === 'unknown' && /xcatd has not answered in|timed out/.test(evidence);
   const found = await waitFor(
     async () => (await check(node)).filter(({ state }) => state === 'problem' || state === 'unknown'),
     (findings) => findings.length === 0 || !findings.every(isLate),
