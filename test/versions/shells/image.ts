@@ -7,7 +7,7 @@ import { ensureCached } from '../../lab/image';
 import { cacheDirectory } from '../../lab/paths';
 import { ensurePrograms } from '../../lab/prerequisites';
 
-// No daemon runs in the image. The shells only ask Pacemaker's daemons for their meta-data. Node needs the two libraries.
+// No daemon runs in the image. The shells only ask Pacemaker's daemons for their meta-data. Node needs libstdc++ and libatomic.
 const options = [
   '--variant=essential',
   '--include=pcs,crmsh,pacemaker,libstdc++6,libatomic1',
