@@ -13,7 +13,8 @@ export const xcatNeeds = words(`
   make nmap ipmitool syslinux-common libdbi-perl libdbd-sqlite3-perl libdbd-pg-perl libdbd-mysql-perl
   libio-socket-ssl-perl libxml-simple-perl libxml-libxml-perl libxml-parser-perl libjson-perl libnet-dns-perl libexpect-perl libsoap-lite-perl
   libhttp-async-perl libnet-https-nb-perl libcrypt-cbc-perl libcrypt-rijndael-perl liblwp-protocol-https-perl
-  libnet-telnet-perl libcgi-pm-perl libhash-merge-perl libdigest-sha-perl libsnmp-perl`);
+  libnet-telnet-perl libcgi-pm-perl libhash-merge-perl libdigest-sha-perl libsnmp-perl libcapture-tiny-perl libsocket6-perl
+  libio-socket-inet6-perl`);
 
 /** Perl's drivers for the database servers, which xCAT's packages do not install. */
 export const serverDrivers = words('libdbd-pg-perl libdbd-mysql-perl');

@@ -19,10 +19,11 @@ export type Release =
   | '67f97c8f'
   | '2d6356f9'
   | '1ffc02ca'
-  | '26465deb';
+  | '26465deb'
+  | 'b6a2b45e';
 
 /** CI tests the upgrade from this one. */
-export const lastRelease: Release = '26465deb';
+export const lastRelease: Release = 'b6a2b45e';
 
 /** False in a shallow clone or an unpacked archive. */
 export function hasRelease(release: Release): boolean {

@@ -1,0 +1,3 @@
+import { upgradeFrom } from './scenario';
+
+upgradeFrom('b6a2b45e', { engine: 'mariadb' });
