@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
+import { xcatDirectories } from './directories';
 import { configurationDirectory } from './layout';
 
 /** A certificate of xCAT's. */
@@ -18,7 +19,7 @@ export interface CertificateFacts {
 export function tlsFiles(configDirectory = configurationDirectory) {
   return [
     [join(configDirectory, 'cert/server-cred.pem'), join(configDirectory, 'cert/ca.pem')],
-    ['/root/.xcat/client-cred.pem', '/root/.xcat/ca.pem'],
+    ['client-cred.pem', 'ca.pem'].map((name) => `${xcatDirectories.credentials.path}/${name}`),
   ] as const;
 }
 

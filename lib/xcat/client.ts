@@ -9,6 +9,7 @@ import { exemptFromMasking } from '../ocf/secrets';
 import { xcatdActivity, xcatdMainPids } from './activity';
 import { dataSetInUse } from './attached-data';
 import { awaitAnswer } from './await-answer';
+import { xcatDirectories } from './directories';
 
 const commandLimitMs = 15_000;
 
@@ -235,9 +236,9 @@ export function siteOf(rows: readonly Row[]): SiteTable {
     xcatdPort: Number(values.get('xcatdport') || unknownSite.xcatdPort),
     installPort: Number(values.get('xcatiport') || unknownSite.installPort),
     httpPort: Number(values.get('httpport') || 0) || undefined,
-    installDirectory: path('installdir'),
-    tftpDirectory: path('tftpdir'),
-    configDirectory: path('xcatconfdir'),
+    installDirectory: path(xcatDirectories.install.siteKey),
+    tftpDirectory: path(xcatDirectories.tftp.siteKey),
+    configDirectory: path(xcatDirectories.configuration.siteKey),
     bindConfig: path('bindconf'),
     zoneDirectories: [...new Set(['binddir', 'bindzones'].flatMap((key) => path(key) ?? []))],
     dnsInterfaces: values.get('dnsinterfaces') || undefined,

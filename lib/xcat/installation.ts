@@ -8,11 +8,12 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { detachedPaths, originalPath } from '../host/storage/shared-path';
 import type { Deadline } from '../ocf/deadline';
 import { runXcat } from './client';
+import { xcatDirectories } from './directories';
 import { configurationDirectory, installedVersion, toSharedPaths, xcatdUnit } from './layout';
 
 /** Returns why xCAT counts as not installed on this node, or undefined if it is installed. */
 export function notInstalledReason(): string | undefined {
-  if (!existsSync('/opt/xcat/bin/lsxcatd') && !existsSync('/opt/xcat/bin/tabdump')) {
+  if (!['lsxcatd', 'tabdump'].some((name) => existsSync(`${xcatDirectories.programs.path}/bin/${name}`))) {
     return 'xCAT is not installed (no /opt/xcat)';
   }
   return installedUnit([xcatdUnit]) ? undefined : `xCAT's server is not installed (no ${xcatdUnit} unit)`;

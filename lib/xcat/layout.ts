@@ -3,6 +3,7 @@ import { readLocalFile } from '../host/files/local-file';
 import { trimSlash } from '../host/files/paths';
 import type { SharedPath } from '../host/storage/shared-path';
 import { dbServerPaths, type ServerEngine, serverEngines } from './database-servers';
+import { defaultPaths, xcatDirectories } from './directories';
 import type { Distribution } from './distribution';
 
 export type DatabaseEngine = 'sqlite' | ServerEngine;
@@ -16,10 +17,10 @@ export const databaseEngines: readonly DatabaseEngine[] = ['sqlite', ...serverEn
 
 export const xcatdUnit = 'xcatd';
 
-export const xcatRoot = '/opt/xcat';
+export const xcatRoot = xcatDirectories.programs.path;
 
 /** Where xCAT's build puts its version: `'Version '    . '2.19.0' . ' (git commit …`. */
-export const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
+export const versionFile = `${xcatDirectories.perl.path}/xCAT/Version.pm`;
 
 /** The version of this node's xCAT, if its files state one. Throws system errors. */
 export function installedVersion(): string | undefined {
@@ -32,13 +33,13 @@ export function parseXcatVersion(text: string): string | undefined {
 }
 
 /** The directory of xCAT's configuration, and with SQLite of its tables. */
-export const configurationDirectory = '/etc/xcat';
+export const configurationDirectory: string = xcatDirectories.configuration.path;
 
 /** What belongs on the shared directory whatever the database. */
-const commonPaths = ['/install', configurationDirectory, '/root/.xcat', '/tftpboot'];
+const commonPaths = defaultPaths('isShared');
 
 /** Those from which compute nodes load files, and to which packages and the site's jobs write. */
-export const bootFileDirs: readonly string[] = ['/install', '/tftpboot'];
+export const bootFileDirs: readonly string[] = defaultPaths('isServed');
 
 /** The local paths of xCAT that belong on the shared directory (docs/xcat.md, sections 6 and 10). */
 export function standardPaths(engine: DatabaseEngine, distribution?: Distribution): readonly string[] {

@@ -3,10 +3,11 @@ import { join } from 'node:path';
 import { listPaths, readLocalFile } from '../host/files/local-file';
 import { type LoadedModules, loadPerlModules } from '../host/programs/perl';
 import type { Deadline } from '../ocf/deadline';
+import { xcatDirectories } from './directories';
 import type { DatabaseEngine } from './layout';
 
-const directory = '/opt/xcat/lib/perl';
-const daemon = '/opt/xcat/sbin/xcatd';
+const directory = xcatDirectories.perl.path;
+const daemon = `${xcatDirectories.programs.path}/sbin/xcatd`;
 /** A larger file is not Perl source. */
 const maxSourceBytes = 4_000_000;
 /** Without one of these, xcatd does not start or answers no request. */

@@ -177,9 +177,9 @@ test('an agent loads expensive modules only where it uses them', async (t) => {
 /** The folders that each monitor of depth 0 may load besides the common ones, and how many files in all. */
 const monitors = {
   'xcat-vip': { folders: ['lib/resources/vip'], files: 43 },
-  'xcat-shareddata': { folders: ['lib/resources/shared-data', 'lib/xcat'], files: 53 },
+  'xcat-shareddata': { folders: ['lib/resources/shared-data', 'lib/xcat'], files: 54 },
   'xcat-db': { folders: ['lib/xcat'], files: 48 },
-  'xcat-services': { folders: ['lib/resources/services', 'lib/resources/saved-state', 'lib/xcat'], files: 77 },
+  'xcat-services': { folders: ['lib/resources/services', 'lib/resources/saved-state', 'lib/xcat'], files: 78 },
 };
 
 test('a monitor does not load what only a start, a stop or depth 10 needs', async (t) => {

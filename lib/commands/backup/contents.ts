@@ -14,6 +14,7 @@ import { savedStateDirectory, savedStateIn } from '../../resources/saved-state/s
 import { sharedServiceDirectories } from '../../resources/services/data/directories';
 import { named } from '../../resources/services/dns/named';
 import type { SiteTable } from '../../xcat/client';
+import { defaultPaths, servedDirectories } from '../../xcat/directories';
 import { configurationDirectory, standardPaths } from '../../xcat/layout';
 import { type Manifest, manifestFile } from '../../xcat/records/manifest';
 import type { BackupIndex, TreeArchive } from './format';
@@ -43,7 +44,7 @@ export function pathsByArchive(
   { installDirectory, tftpDirectory, zoneDirectories = [] }: Partial<SiteTable>,
 ): Record<Exclude<TreeArchive, 'sqlite.tar'>, string[]> {
   const outermost = outermostPaths([...paths, ...services]);
-  const large = ['/install', '/tftpboot', installDirectory, tftpDirectory];
+  const large = [...defaultPaths('isServed'), installDirectory, tftpDirectory];
   const zones = [...(named.data?.directories ?? []), ...zoneDirectories];
   const install = outermost.filter((path) => large.includes(path));
   const dns = outermost.filter((path) => zones.includes(path) && !install.includes(path));
@@ -84,7 +85,7 @@ export async function saveContents(saving: BackupJob): Promise<SavedContents> {
     saving.warn('the saved tables name no files: media and images are saved too, but nothing outside the shared data');
 
   const layout = { shared: [...manifest.paths, ...services], install };
-  const required = { install, postscripts: join(site.installDirectory ?? '/install', 'postscripts') };
+  const required = { install, postscripts: join(servedDirectories(site).install, 'postscripts') };
   const { saved, omitted, withoutImages, lack } = await saveWhatFits(saving, required, async (job) => {
     const tornShares = await saveShares(shares, job);
     if (withInstall) await saveInPieces('install.tar', directory, [listTrees(directory, install, {}, job.stop)], job);

@@ -22,6 +22,7 @@ import { hasFlushHook } from '../../resources/services/xcatd/flush-hook';
 import { xcatdPsTitles } from '../../resources/services/xcatd/service';
 import { cachingFileSystems, flushUnit } from '../../resources/shared-data/flush';
 import { type SiteTable, siteMap, siteOf } from '../../xcat/client';
+import { xcatDirectories } from '../../xcat/directories';
 import { unitNames } from '../../xcat/distribution';
 import { findXcatProcesses } from '../../xcat/processes';
 import { NotApplicable } from '../fact';
@@ -60,7 +61,7 @@ export function seemsToServeWeb(services: readonly ServiceState[]): boolean {
  */
 export async function bootScriptStatus(
   ip: string,
-  { httpPort = usualPort, installDirectory = '/install' }: SiteTable,
+  { httpPort = usualPort, installDirectory = xcatDirectories.install.path }: SiteTable,
   services: readonly ServiceState[],
   deadline: Deadline,
 ): Promise<number | undefined> {

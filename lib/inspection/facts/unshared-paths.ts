@@ -26,6 +26,7 @@ import { commandGuardFiles } from '../../resources/services/xcatd/command-guard'
 import { attachedDataSets } from '../../xcat/attached-data';
 import { type Row, type SiteTable, siteOf } from '../../xcat/client';
 import { type ConfiguredPath, configuredPaths, type TableWithPaths } from '../../xcat/data-paths';
+import { xcatDirectories } from '../../xcat/directories';
 import { type HostMentions, hostMentions } from '../../xcat/files/host-mentions';
 import { referencedFiles } from '../../xcat/files/includes';
 import { foreignMounts, type UsedFile } from '../../xcat/files/table-files';
@@ -59,7 +60,7 @@ const webServerMs = 60_000;
 const searchMs = 15_000;
 
 /** Packages put the same files there on both nodes. */
-export const packaged = ['/opt/xcat', '/usr/share'];
+export const packaged = [xcatDirectories.programs.path, '/usr/share'];
 /** A list may name these as well: programs, which packages install too, and root's keys, which the agents carry along. */
 const onEachHost = ['/usr/bin', '/usr/sbin', '/usr/lib', '/usr/lib64', '/usr/libexec', '/root/.ssh'];
 /** A setting may name these directories, but they belong to the host. */

@@ -8,6 +8,7 @@ import { hostOnlyFiles, pathsThatFailOver } from '../../inspection/facts/unshare
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, nvpairValues, primitives } from '../../pacemaker/cib';
 import { attachedPaths } from '../../xcat/attached-data';
+import { xcatDirectories } from '../../xcat/directories';
 import { synclistSources } from '../../xcat/files/synclist';
 import { policyUsers } from '../../xcat/files/users';
 import { enabledRows, siteValues, type TableRows } from '../../xcat/references/rows';
@@ -80,7 +81,7 @@ export async function readScope(
 
 /** The synclists and their sources that stay on each host. @throws as readScope. */
 async function readSources(tables: TableRows, directory: string, deadline: Deadline): Promise<string[]> {
-  const installdir = siteValues(tables).installdir || '/install';
+  const installdir = siteValues(tables).installdir || xcatDirectories.install.path;
   const defaults = (await defaultSynclists(installdir, directory, deadline)).map((path) => ({ path, environment: '' }));
   const texts = new Map<string, string>();
   const sources: string[] = [];

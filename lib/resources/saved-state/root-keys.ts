@@ -11,6 +11,7 @@ import { readLocalFile } from '../../host/files/local-file';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Log } from '../../ocf/log';
 import { attachedPaths, dataSetInUse } from '../../xcat/attached-data';
+import { servedDirectories, xcatDirectories } from '../../xcat/directories';
 import { readSavedSite } from './saved-site';
 import type { SavedState } from './saved-state';
 
@@ -140,10 +141,10 @@ export async function makeRootKeysPermanent(savedState: SavedState, log: Log): P
 
 /** Returns a test for whether compute nodes accept a key. */
 async function authorizedKeyMatcher(savedState: SavedState): Promise<KeyMatcher> {
-  const { installDirectory = '/install' } = await readSavedSite(savedState);
+  const { install } = servedDirectories(await readSavedSite(savedState));
   const texts: string[] = [];
   // xcatconfig writes below /install unless told otherwise, whatever the site table says.
-  for (const top of new Set(['/install', installDirectory])) {
+  for (const top of new Set([xcatDirectories.install.path, install])) {
     const text = await sharedStorage(dataSetInUse()?.directory ?? top, savedState.deadline).read(
       join(top, authorizedKeys),
     );

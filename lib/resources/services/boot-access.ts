@@ -10,6 +10,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { errorText, type Problem, repairCommandPrefix } from '../../ocf/failure';
 import { isChangedByMasking } from '../../ocf/secrets';
 import type { SiteTable } from '../../xcat/client';
+import { servedDirectories } from '../../xcat/directories';
 import { configurationDirectory } from '../../xcat/layout';
 import type { ServiceInstance } from './selection';
 
@@ -46,15 +47,15 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
   const { name } = service;
   const server = credentialsOf(service, site);
   if (!server) return undefined;
-  const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = site;
+  const { install, tftp } = servedDirectories(site);
   const mounts = readMounts();
   const shared = resolveMount(mounts, configurationDirectory)?.device;
   const sharedIn = (directory: string, paths: readonly string[]) =>
     paths
       .map((path) => resolveSymlinks(mounts, join(directory, path)))
       .filter((path) => resolveMount(mounts, path)?.device === shared);
-  const served = sharedIn(tftpDirectory, inTftp);
-  if (name === 'http') served.unshift(...sharedIn(installDirectory, inInstall));
+  const served = sharedIn(tftp, inTftp);
+  if (name === 'http') served.unshift(...sharedIn(install, inInstall));
   if (served.length === 0) return undefined;
   if (deadline.remaining() < storageTimeoutMs) return unchecked(name, 'no time was left');
   const paths = new Set(served.flatMap((path) => [...parentDirs(path), path]));
@@ -68,7 +69,7 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
   // The exit code does not tell, because find also fails for a path that does not exist.
   if (found.stderr.startsWith(cannot)) return unchecked(name, found.stderr.trim());
   // in.tftpd enters its directory as root.
-  const aboveRoot = name === 'tftp' ? parentDirs(resolveSymlinks(mounts, tftpDirectory)) : [];
+  const aboveRoot = name === 'tftp' ? parentDirs(resolveSymlinks(mounts, tftp)) : [];
   const closed = (found.stdout.match(/.+/g) ?? []).filter((path) => !aboveRoot.includes(path));
   const command = `chmod a+rX ${closed.map(shellWord).join(' ')}`;
   const repair = isChangedByMasking(command) ? '' : `${repairCommandPrefix}${command}`;

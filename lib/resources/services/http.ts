@@ -3,12 +3,13 @@ import { askWebServer } from '../../host/network/service-requests';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
+import { xcatDirectories } from '../../xcat/directories';
 import { type Service, uncheckedService, unitFields } from './service';
 
 export const usualPort = 80;
 
 /** The URL path of a file that every compute node fetches. */
-export const bootScriptPath = '/install/postscripts/xcatdsklspost';
+export const bootScriptPath = `${xcatDirectories.install.path}/postscripts/xcatdsklspost`;
 
 export const http: Service = {
   ...unitFields({ debian: ['apache2'], redHat: ['httpd'], suse: ['apache2'], unknown: ['apache2', 'httpd'] }),
@@ -41,9 +42,13 @@ async function installProblem(
   deadline: Deadline,
 ): Promise<Failure | undefined> {
   if (!hasXcatConfiguration()) return undefined;
-  const status = await askWebServer(master, httpPort, '/install/', deadline, deadline.remaining()).catch(
-    (error: Error) => error,
-  );
+  const status = await askWebServer(
+    master,
+    httpPort,
+    `${xcatDirectories.install.path}/`,
+    deadline,
+    deadline.remaining(),
+  ).catch((error: Error) => error);
   if (status instanceof Error) return uncheckedService('http', status);
   if (status !== undefined && (status < 400 || status === 403)) return undefined;
   const answer = status === undefined ? 'does not answer' : `answers with status ${status}`;

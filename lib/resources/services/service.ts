@@ -95,8 +95,8 @@ export interface ServiceData {
   readonly files?: readonly string[];
   /** The configuration files that name the host's interfaces and addresses. */
   readonly namesNode?: readonly string[];
-  /** Directories of the boot files for node discovery, where `mknb` writes the host's own address in each network. */
-  readonly discovery?: readonly string[];
+  /** It sends unknown machines to the boot files of their network, into which `mknb` writes the host's own address. */
+  readonly offersDiscovery?: boolean;
   /** The users and groups that own its files. */
   readonly accounts: readonly string[];
 }

@@ -13,6 +13,7 @@ import { runFiles } from '../../host/run-state';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure, tryCall } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
+import { servedDirectories, xcatDirectories } from '../../xcat/directories';
 import type { Service } from './service';
 import { portOwnerText, tftpPort, tftpUnit as unit, xcatdRunsTftp } from './xcatd/service';
 
@@ -56,8 +57,7 @@ async function prepare(site: SiteTable, deadline: Deadline): Promise<string | un
   const holder = listenerPid('udp', tftpPort);
   if (holder !== undefined) {
     if (xcatdRunsTftp()) return 'xcatd already runs its own in.tftpd';
-    const isReplaceable =
-      programName(holder) === 'in.tftpd' && hasOurDirectory(holder, site.tftpDirectory ?? '/tftpboot');
+    const isReplaceable = programName(holder) === 'in.tftpd' && hasOurDirectory(holder, servedDirectories(site).tftp);
     if (!isReplaceable) return `udp port ${tftpPort} is held by ${portOwnerText('udp', tftpPort)}`;
     signalProcesses([holder], 'SIGKILL', `unit ${unit} replaces this server on udp port ${tftpPort}`);
     await waitUntil(() => !listeningPorts().has('udp', tftpPort), deadline.within(2000), 20);
@@ -117,13 +117,13 @@ function formerOptions(site: SiteTable): Failure | undefined {
   const withoutMap = (text: string) => text.replace(` -m ${mapFile}`, '');
   const inUse = readLocalFile(optionsFile);
   if (inUse === undefined || withoutMap(inUse) === withoutMap(optionsText(site))) return undefined;
-  const { tftpDirectory = '/tftpboot', tftpFlags } = site;
+  const { tftpDirectory = xcatDirectories.tftp.path, tftpFlags } = site;
   const setting = tftpFlags === undefined ? `site.tftpdir is ${tftpDirectory}` : `site.tftpflags is ${tftpFlags}`;
   return new Failure('site-changed', `${setting}, but tftp has other options; if that is right, restart xcat-services`);
 }
 
 /** Whether xcatd runs its own server, as it does where this one has not started, with other options than the site table gives. */
-export function hasXcatdOtherOptions({ tftpDirectory = '/tftpboot', tftpFlags }: SiteTable): boolean {
+export function hasXcatdOtherOptions({ tftpDirectory = xcatDirectories.tftp.path, tftpFlags }: SiteTable): boolean {
   const server = xcatdRunsTftp() ? listenerPid('udp', tftpPort) : undefined;
   if (server === undefined) return false;
   const [_program, ...inUse] = commandLine(server).split(' ');
@@ -142,7 +142,7 @@ function comparable(options: string): string {
 }
 
 /** The unit's environment file. systemd splits the value into words, honouring quotes as xcatd's shell does. */
-function optionsText({ tftpDirectory = '/tftpboot', tftpFlags }: SiteTable): string {
+function optionsText({ tftpDirectory = xcatDirectories.tftp.path, tftpFlags }: SiteTable): string {
   const quoted = (text: string) => `"${text.replace(/["\\]/g, '\\$&')}"`;
   // xcatd creates the map file when it first starts on a node.
   const usual = `-v -l -s ${quoted(tftpDirectory)}${existsSync(mapFile) ? ` -m ${mapFile}` : ''}`;

@@ -4,11 +4,13 @@ import { leadsIntoAny } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { failureCause, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
-import { bootScriptDirs, grepOutputParser } from '../references/boot-files';
+import { type ServedDirectories, servedDirectories } from '../directories';
+import { loaderDirectories } from '../loaders';
+import { grepOutputParser } from '../references/boot-files';
 import type { TableRows } from '../references/rows';
 import { kernelsInUse } from './images';
 import { referencedFiles } from './includes';
-import { foreignMounts, type SiteDirectories, siteDirectories } from './table-files';
+import { foreignMounts, siteDirectories } from './table-files';
 
 /** A needed file, with the first table, list or boot file that names it, and the number of references. */
 export interface NeededFile {
@@ -55,8 +57,8 @@ export function missingFileLines(files: readonly NeededFile[]): string[] {
 const loading = String.raw`^\s*(kernel|linux(efi|16)?|initrd(efi|16)?|imgfetch(\s+-n\s+\S+)?)\s+\K\S+|\b(initrd|imgurl|image)=\K[^\s"]*/[^\s"]+`;
 
 /** Returns the files that the boot files load from the management node, each with the alphabetically first of those. @throws Error. */
-async function bootTargets(directories: SiteDirectories, deadline: Deadline): Promise<NeededFile[]> {
-  const places = bootScriptDirs.map((place) => join(directories.tftp, place)).filter((place) => existsSync(place));
+async function bootTargets(directories: ServedDirectories, deadline: Deadline): Promise<NeededFile[]> {
+  const places = loaderDirectories.map((place) => join(directories.tftp, place)).filter((place) => existsSync(place));
   if (places.length === 0) return [];
   const targets = new Map<string, NeededFile>();
   const onOutput = grepOutputParser((file, name) => {
@@ -79,12 +81,13 @@ async function bootTargets(directories: SiteDirectories, deadline: Deadline): Pr
  * Maps a name in a boot file to a local path. Returns undefined for a file that xCAT does not serve, a boot loader module, or a name with a
  * variable.
  */
-function servedPath(name: string, { install, tftp }: SiteDirectories): string | undefined {
+function servedPath(name: string, { install, tftp }: ServedDirectories): string | undefined {
   const [, server, rest = ''] = /^(\w+:\/\/[^/]*)?(.*)$/s.exec(name) ?? [];
   if (/^-|[$(,?]|\.c32$/.test(rest)) return undefined;
   const path = normalize(`/${rest}`);
   if (isBelow(path, [install, tftp])) return path;
-  if (isBelow(path, ['/tftpboot'])) return join(tftp, path.slice('/tftpboot'.length));
-  if (isBelow(path, ['/install'])) return join(install, path.slice('/install'.length));
+  const usual = servedDirectories();
+  if (isBelow(path, [usual.tftp])) return join(tftp, path.slice(usual.tftp.length));
+  if (isBelow(path, [usual.install])) return join(install, path.slice(usual.install.length));
   return server === undefined ? join(tftp, path) : undefined;
 }

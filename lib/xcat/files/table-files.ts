@@ -4,6 +4,7 @@ import { isNetworkMount, type Mount, mountOf, readMounts, resolveSymlinks } from
 import { isPseudo } from '../../host/storage/submounts';
 import { isRowEnabled, type Row, siteOf } from '../client';
 import { pathsInValue } from '../data-paths';
+import { type ServedDirectories, servedDirectories } from '../directories';
 import { readSeveralTables, siteValues, type TableRows } from '../references/rows';
 import { expandVariables } from './synclist';
 
@@ -115,11 +116,8 @@ export function readFileTables(read: (table: string) => Promise<readonly Row[]>)
   return readSeveralTables(fileTableNames, read);
 }
 
-export type SiteDirectories = Readonly<Record<'install' | 'tftp', string>>;
-
-export function siteDirectories(tables: TableRows): SiteDirectories {
-  const { installDirectory = '/install', tftpDirectory = '/tftpboot' } = siteOf(tables.site ?? []);
-  return { install: installDirectory, tftp: tftpDirectory };
+export function siteDirectories(tables: TableRows): ServedDirectories {
+  return servedDirectories(siteOf(tables.site ?? []));
 }
 
 /** The paths in the tables. Those of disabled rows are not required. Of the rows that have the same value, only the first is named. */

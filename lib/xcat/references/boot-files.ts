@@ -6,6 +6,8 @@ import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
+import { xcatDirectories } from '../directories';
+import { loaderDirectories } from '../loaders';
 import { nodeRange } from '../node-range';
 import { groupBy, type ProgressIo } from './change';
 import { originalServers, replaceServersInText, restoreServers, type ServerReplacements } from './replace-servers';
@@ -13,10 +15,8 @@ import { enabledRows, siteValue, type TableRows } from './rows';
 
 // The files that nodeset and mknb write are edited, not regenerated: nodeset would also reset a node's chain, or have it reinstall.
 
-/** Below the tftp directory: the scripts of pxelinux, xnba, grub2, petitboot and yaboot, which nodeset and mknb write. */
-export const bootScriptDirs = ['pxelinux.cfg', 'xcat/xnba', 'boot/grub2', 'petitboot', 'etc'];
-/** nodeset also writes those of nimol, and precreated postscripts. */
-const nodesetDirs = [...bootScriptDirs, 'vios/nodes', 'mypostscripts'];
+/** Below the tftp directory: the loaders' scripts, and precreated postscripts. */
+const nodesetDirs = [...loaderDirectories, 'mypostscripts'];
 /** In the tftp directory itself, petitboot and yaboot have hard links to a node's file. */
 const tftpLink = /^([0-9A-F]{8}|yaboot\.conf.*)$/;
 /** Below the install directory: kickstart, AutoYaST, preseed and Windows files. */
@@ -27,7 +27,7 @@ export function bootFilePaths(tables: TableRows, shared: readonly string[]): str
   const existing = (paths: readonly string[]) =>
     [...new Set(paths.map((path) => resolve('/', path)))].filter((path) => isBelow(path, shared) && existsSync(path));
   const ofNodes = enabledRows(tables, 'noderes').flatMap(({ tftpdir }) => tftpdir || []);
-  const tftp = existing([siteValue(tables, 'tftpdir') || '/tftpboot', ...ofNodes]);
+  const tftp = existing([siteValue(tables, 'tftpdir') || xcatDirectories.tftp.path, ...ofNodes]);
   const links = tftp.flatMap((top) =>
     readdirSync(top, { withFileTypes: true }).flatMap((entry) =>
       entry.isFile() && tftpLink.test(entry.name) ? join(top, entry.name) : [],
@@ -35,7 +35,7 @@ export function bootFilePaths(tables: TableRows, shared: readonly string[]): str
   );
   const directories = [
     ...tftp.flatMap((top) => nodesetDirs.map((place) => join(top, place))),
-    ...installPlaces.map((place) => join(siteValue(tables, 'installdir') || '/install', place)),
+    ...installPlaces.map((place) => join(siteValue(tables, 'installdir') || xcatDirectories.install.path, place)),
   ];
   return [...existing(directories), ...links];
 }

@@ -9,6 +9,7 @@ import { Deadline } from '../../../ocf/deadline';
 import { readSavedSite } from '../../../resources/saved-state/saved-site';
 import { savedStateDirectory, savedStateIn } from '../../../resources/saved-state/saved-state';
 import { type SiteTable, siteOf } from '../../../xcat/client';
+import { servedDirectories } from '../../../xcat/directories';
 import { rearmWarnings } from '../armed-nodes';
 import { isSparedOnHost } from '../format';
 import { readDumpedTable } from './csv-dump';
@@ -33,18 +34,18 @@ export async function renewBootFiles(
   { directory, copied, xcatVersion }: Target,
   { stop }: Pick<StepIo, 'stop'>,
 ): Promise<void> {
-  const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = await siteIn(directory, { path, backup });
+  const { install, tftp } = servedDirectories(await siteIn(directory, { path, backup }));
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
   const spared = [
     ...leftOut.filter(isSparedOnHost).map((excluded) => excluded.path),
     // Another release of xCAT has files there that the backup lacks.
-    ...(backup?.versions.xcatVersion === xcatVersion ? [] : [tftpDirectory, `${installDirectory}/postscripts`]),
+    ...(backup?.versions.xcatVersion === xcatVersion ? [] : [tftp, `${install}/postscripts`]),
   ].map((path) => directory + path);
   const renewed = trees.filter((tree) => copied.includes(tree));
   await remove(renewed.flatMap((tree) => entriesExcept(directory + tree, spared)));
   if (backup?.files.includes('boot.tar'))
     await unpackArchive({ path, backup }, 'boot.tar', directory, 'numbers', stop, kept);
-  await disarmBootFiles(directory + tftpDirectory);
+  await disarmBootFiles(directory + tftp);
   await disarmDhcpHosts(directory);
 }
 
@@ -64,10 +65,10 @@ export function restoredSite(source: RestoreSource): Promise<SiteTable> {
 
 /** Boot files that stay on the storage may be newer than the restored tables, so their nodes are named apart. @throws Error. */
 export async function keptBootFileWarnings(restore: RestoreDetails, directory: string): Promise<Finding[]> {
-  const { tftpDirectory = '/tftpboot' } = await restoredSite(restore);
-  if (!isBelow(tftpDirectory, restore.kept)) return [];
-  const armed = await findArmedFiles(directory + tftpDirectory);
-  return rearmWarnings(armed, `the boot files of ${tftpDirectory}`);
+  const { tftp } = servedDirectories(await restoredSite(restore));
+  if (!isBelow(tftp, restore.kept)) return [];
+  const armed = await findArmedFiles(directory + tftp);
+  return rearmWarnings(armed, `the boot files of ${tftp}`);
 }
 
 /** Lists the entries in a directory, except the `spared` paths and their parents. */

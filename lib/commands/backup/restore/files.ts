@@ -19,6 +19,7 @@ import { savedStateDirectory } from '../../../resources/saved-state/saved-state'
 import { acceptCopy } from '../../../resources/shared-data/generation';
 import { readOwner } from '../../../resources/shared-data/owner';
 import { dataSetInUse } from '../../../xcat/attached-data';
+import { defaultPaths } from '../../../xcat/directories';
 import { recordsDirectory } from '../../../xcat/layout';
 import { manifestFile } from '../../../xcat/records/manifest';
 import { nodeRecordFile } from '../../../xcat/records/node-record';
@@ -178,7 +179,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
 /** The directories whose files are extracted from boot.tar. Backups of earlier releases do not list theirs. */
 function bootTrees({ backup, kept }: RestoreDetails): string[] {
   if (!backup?.files.includes('boot.tar')) return [];
-  return (backup.siteFiles?.trees ?? ['/install', '/tftpboot']).filter((tree) => !isBelow(tree, kept));
+  return (backup.siteFiles?.trees ?? defaultPaths('isServed')).filter((tree) => !isBelow(tree, kept));
 }
 
 function bootArchiveText(restore: RestoreDetails): string {

@@ -14,6 +14,7 @@ import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
 import { isAccountFile } from '../../../resources/host-files/own-files';
 import { webDirectories } from '../../../resources/services/web-configuration';
+import { xcatDirectories } from '../../../xcat/directories';
 import { foreignMounts } from '../../../xcat/files/table-files';
 import { homesOf } from '../../../xcat/files/users';
 import { systemPaths } from '../selection';
@@ -122,7 +123,11 @@ function limitsOf(context: SetupContext): ProtectedPaths {
   const { directory, attachments, versions } = context;
   const isSameXcat = restoreDetails(context).backup?.versions.xcatVersion === versions.xcatVersion;
   return {
-    fixed: [...systemPaths.filter((path) => path !== '/opt/xcat' || !isSameXcat), '/usr/share', ...webDirectories],
+    fixed: [
+      ...systemPaths.filter((path) => path !== xcatDirectories.programs.path || !isSameXcat),
+      '/usr/share',
+      ...webDirectories,
+    ],
     skipped: [...foreignMounts(directory), ...attachments.map(({ path }) => path)],
   };
 }

@@ -2,6 +2,7 @@ import { isBelow, outermostPaths } from '../../../host/files/paths';
 import { type SharedStorage, sharedStorage } from '../../../host/storage/storage';
 import type { Deadline } from '../../../ocf/deadline';
 import { sharedServiceDirectories } from '../../../resources/services/data/directories';
+import { defaultPaths } from '../../../xcat/directories';
 import { recordsDirectory } from '../../../xcat/layout';
 import { manifestFile } from '../../../xcat/records/manifest';
 import { doubtfulCopies, type RestoreSource, restoredPaths } from './source';
@@ -33,7 +34,7 @@ export async function findOldData(
   deadline: Deadline,
 ): Promise<OldData> {
   const storage = sharedStorage(directory, deadline);
-  const reusable = ['/install', '/tftpboot', ...shares];
+  const reusable = [...defaultPaths('isServed'), ...shares];
   const spared: string[] = [];
   for (const path of await existingPaths(storage, reusable))
     if (doubtfulCopies(source).has(path) && !(await isEmpty(storage, path))) spared.push(path);

@@ -8,6 +8,7 @@ import type { ServiceName } from '../../../resources/services/catalogue';
 import { probeControlPorts } from '../../../resources/services/dhcp/dhcpd';
 import { bootScriptPath } from '../../../resources/services/http';
 import type { SiteTable } from '../../../xcat/client';
+import { xcatDirectories } from '../../../xcat/directories';
 import { askRemoteXcatd } from '../../../xcat/remote-xcatd';
 
 // The requests with which a drill tests each service. None needs credentials, so a passive node can send them all.
@@ -126,7 +127,7 @@ async function askHttp(
   deadline: Deadline,
 ): Promise<Answer> {
   const ask = async (path: string) => ({ path, status: await askWebServer(ip, httpPort, path, deadline) });
-  const listing = await ask('/install/');
+  const listing = await ask(`${xcatDirectories.install.path}/`);
   // Directory listings may be turned off. Then ask for a file that every compute node needs.
   const { path, status } = listing.status === 403 ? await ask(bootScriptPath) : listing;
   if (status === undefined) return answer(`HEAD ${path}`, false);

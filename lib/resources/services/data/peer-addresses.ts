@@ -4,6 +4,8 @@ import { nicAddresses } from '../../../host/network/addresses';
 import { type Network, sameNetwork } from '../../../host/network/ip-address';
 import type { ActionContext } from '../../../ocf/agent';
 import { corosyncNodes } from '../../../pacemaker/corosync';
+import { servedDirectories } from '../../../xcat/directories';
+import { networkScriptDirectories, networkScriptName } from '../../../xcat/loaders';
 import { type NodeAddress, nodeRecordFile } from '../../../xcat/records/node-record';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
 import { readSavedSite } from '../../saved-state/saved-site';
@@ -67,18 +69,18 @@ export function replacementsBySubnet(addresses: readonly Network[], candidates: 
  * Returns the discovery boot files that send new nodes to a peer's address. Those for the main network name site.master, and are skipped.
  */
 export async function staleDiscoveryFiles(
-  { discovery = [] }: ServiceData,
+  { offersDiscovery }: ServiceData,
   master: string,
   servers: ReadonlyMap<string, string>,
   savedState: SavedState,
 ): Promise<string[]> {
   const { directory, storage } = savedState;
   const elsewhere = [...servers].flatMap(([gone, here]) => (here === master ? [] : ['-e', `xcatd=${gone}:`]));
-  if (elsewhere.length === 0 || discovery.length === 0) return [];
-  const { tftpDirectory = '/tftpboot' } = await readSavedSite(savedState);
-  const places = discovery.map((path) => `${directory}${tftpDirectory}${path.replace(/^\/tftpboot/, '')}`);
-  // Match only the files named after networks: the same directories may hold thousands of per-node files.
-  const ofNetworks = ['-regextype', 'posix-extended', '-regex', '.*/([0-9.]+_[0-9]+(\\.\\w+)?|[0-9A-Fa-f]{1,7})'];
+  if (elsewhere.length === 0 || !offersDiscovery) return [];
+  const { tftp } = servedDirectories(await readSavedSite(savedState));
+  const places = networkScriptDirectories.map((path) => `${directory}${tftp}/${path}`);
+  // Match only the files named after networks: the same directories may hold thousands of per-node files, or links to them.
+  const ofNetworks = ['-regextype', 'posix-extended', '-regex', `.*/${networkScriptName}`, '-links', '1'];
   const search = ['-exec', '/bin/grep', '--files-with-matches', '--fixed-strings', ...elsewhere, '{}', '+'];
   const words = ['/usr/bin/find', ...places, '-maxdepth', '1', '-type', 'f', ...ofNetworks, ...search];
   const { stdout } = await storage.run(words);

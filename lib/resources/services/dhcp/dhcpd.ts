@@ -36,7 +36,7 @@ export const dhcpd: Service = {
     stateDirectories: kea.stateDirectories,
     files: singleFiles,
     namesNode: [...iscConfPaths, ...kea.namesNode],
-    discovery: ['xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.cfg/p', 'etc'].map((path) => `/tftpboot/${path}`),
+    offersDiscovery: true,
     accounts: ['dhcpd', ...kea.accounts],
   },
   generator: {

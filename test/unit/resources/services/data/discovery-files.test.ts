@@ -1,4 +1,5 @@
 import childProcess from 'node:child_process';
+import { linkSync } from 'node:fs';
 import { test } from 'tap';
 import { Deadline } from '../../../../../lib/ocf/deadline';
 import { noLog } from '../../../../../lib/ocf/log';
@@ -26,16 +27,26 @@ test("a takeover replaces the other host's address in the discovery files of a f
   };
   const ofNetwork = (ip: string) => ({
     '/shared/tftpboot/xcat/xnba/nets/10.1.0.0_24': bootFile(ip),
+    '/shared/tftpboot/xcat/ipxe/nets/10.1.0.0_24.uefi': bootFile(ip),
     '/shared/tftpboot/pxelinux.cfg/0A0100': bootFile(ip),
+    '/shared/tftpboot/pxelinux.cfg/0A010008': bootFile(ip),
+    '/shared/tftpboot/pxelinux.cfg/s390x/10.1.0.0_24': bootFile(ip),
+    '/shared/tftpboot/boot/grub2/grub.cfg-0A0100': bootFile(ip),
   });
   const others = {
     '/shared/tftpboot/pxelinux.cfg/cn1': bootFile('10.1.0.2'),
-    '/shared/tftpboot/pxelinux.cfg/0A01000B': bootFile('10.1.0.2'),
+    '/shared/tftpboot/boot/grub2/cn2': bootFile('10.1.0.2'),
     '/shared/tftpboot/xcat/xnba/nets/10.2.0.0_24': bootFile('10.1.0.20'),
   };
   const mn1 = machine(t, { files: { ...ofNetwork('10.1.0.2'), ...others }, programs: { find } });
+  const grub2 = `${t.testdirName}/shared/tftpboot/boot/grub2`;
+  linkSync(`${grub2}/cn2`, `${grub2}/grub.cfg-0A01000B`);
   const site = { ...unknownSite, master: '10.0.0.100' };
   const savedState = savedStateIn('/shared', Deadline.in(600_000));
   await restoreServiceData('xcat-network', [{ name: 'dhcpd', units: ['dhcpd'] }], site, savedState, noLog);
-  t.has(mn1.files(), { ...ofNetwork('10.1.0.1'), ...others });
+  t.has(mn1.files(), {
+    ...ofNetwork('10.1.0.1'),
+    ...others,
+    '/shared/tftpboot/boot/grub2/grub.cfg-0A01000B': bootFile('10.1.0.2'),
+  });
 });
