@@ -11,6 +11,7 @@ BIN       := node_modules/.bin
 # $(BIN)/tsc may be that of TypeScript 6, whose parser some tests use.
 TSC       := node_modules/typescript/bin/tsc
 SOURCES   := $(shell find xcatha.ts agents lib packaging -name '*.ts')
+PERL_FILES := $(shell find lib -name '*.p[lm]')
 TESTS     := $(shell find test -name '*.ts')
 PROGRAM   := build/$(RUNTIME)/xcatha
 NOTICES   := build/$(RUNTIME)/THIRD-PARTY-NOTICES
@@ -58,7 +59,7 @@ build: $(PROGRAM) $(NOTICES) $(DOCUMENTS) ## compile the executable (RUNTIME=bun
 # --splitting lets each agent load only the code that it uses; a single bundle makes a monitor a sixth slower.
 # --compile-jit-policy delays JIT compilation, which does not pay off in a short-lived process.
 # --no-compile-autoload-* keeps the executable from reading .env and bunfig.toml in the current directory.
-build/bun/xcatha: build/js/.stamp
+build/bun/xcatha: build/js/.stamp bunfig.toml
 	@mkdir -p $(@D)
 	$(BIN)/bun build --compile --bytecode --format=esm --splitting --compile-jit-policy=100 \
 	    --no-compile-autoload-dotenv --no-compile-autoload-bunfig xcatha.ts --outfile $@ $(OR_EXPLAIN)
@@ -151,10 +152,16 @@ node_modules: package-lock.json
 
 # Compiles the sources and tests for Node, without checking types. `make lint` checks them.
 # Without isolatedModules, the compiler would still work out most types, to look for constants that it can inline.
-build/js/.stamp: node_modules tsconfig.json tsconfig.build.json package.json $(SOURCES) $(TESTS)
+build/js/.stamp: node_modules tsconfig.json tsconfig.build.json package.json $(SOURCES) $(TESTS) $(PERL_FILES:%=build/js/%.js)
 	@$(CHECK_NODE)
 	$(TSC) -p tsconfig.build.json
 	@touch $@
+
+# For an import of NAME.pm, Node finds NAME.pm.js, which exports the text.
+$(PERL_FILES:%=build/js/%.js): build/js/%.js: %
+	@$(CHECK_NODE)
+	@mkdir -p $(@D)
+	@node -p '`module.exports = $${JSON.stringify(fs.readFileSync(0, "utf8"))};`' < $< > $@
 
 # The unit tests load execa from this bundle, which is faster (test/runner/module-cache.ts).
 build/js/execa.js: node_modules
@@ -181,9 +188,10 @@ build/xcat-double.stamp: node_modules $(shell find test/xcat-double -type f 2>/d
 	chmod -R u=rwX,go=rX $(XCAT_DOUBLE)
 	@touch $@
 
-lint: node_modules ## check formatting and lint rules of all code, and the types of the shipped source
+lint: node_modules ## check formatting and lint rules of all code, the types of the shipped source, and the syntax of its Perl files
 	$(BIN)/biome check --error-on-warnings .
 	$(TSC) -p .
+	@for file in $(PERL_FILES); do errors=$$(perl -c $$file 2>&1) || { echo "$$errors" >&2; exit 1; }; done
 
 format: node_modules ## rewrite the sources in the project's format
 	$(BIN)/biome check --write .
@@ -191,8 +199,8 @@ format: node_modules ## rewrite the sources in the project's format
 reference: build/js/.stamp ## write docs/reference.md from the option and parameter tables
 	node build/js/packaging/documents/write-reference.js
 
-unit: build/js/.stamp build/js/execa.js ## run the unit tests (no root, no network)
-	node build/js/test/run.js unit
+unit: build/js/.stamp build/js/execa.js ## run the unit tests (no root, no network; FILES= selects some)
+	node build/js/test/run.js $(if $(FILES),,unit)
 
 # Without root no lab can start, so its trees are not built.
 LAB_TREES := $(if $(filter 0,$(shell id -u)),trees build/node.stamp)

@@ -3,6 +3,7 @@ import { type Deadline, raceTimeout } from '../ocf/deadline';
 import { cfglocFile } from './cfgloc';
 import { parseTable, type Row, readTable, runXcat } from './client';
 import { configurationDirectory } from './layout';
+import printTables from './print-tables.pl';
 import { readSeveralTables, type TableRows } from './references/rows';
 
 // A request costs xcatd and its client about half a second of processor time, and no request returns several tables with their disabled
@@ -41,35 +42,12 @@ export function tableCache(): TableCache {
   };
 }
 
-/** Prints each table that it can read as tabdump does, between its name and a null byte. */
-const program = String.raw`
-  use strict;
-  use DBI;
-  my ($cfgloc, $directory, @tables) = @ARGV;
-  my $location = -e $cfgloc ? do { open(my $file, '<', $cfgloc) or die; <$file> =~ s/\n//r } : '';
-  my ($source, $user, $password) = split /\|/, $location || "SQLite:$directory";
-  $source =~ s/^dbi://;
-  my %options = (RaiseError => 1, PrintError => 0);
-  my $server = $source =~ /^SQLite:/ ? undef : DBI->connect("dbi:$source", $user, $password, \%options);
-  for my $table (@tables) {
-    my $text = eval {
-      my $db = $server // DBI->connect("dbi:$source/$table.sqlite", '', '', {%options, ReadOnly => 1});
-      my $query = $db->prepare('SELECT * FROM ' . $db->quote_identifier($table));
-      $query->execute;
-      my @lines = '#' . join ',', @{$query->{NAME}};
-      push @lines, join ',', map { '"' . ($_ // '') =~ s/"/""/gr . '"' } @$_ for @{$query->fetchall_arrayref};
-      join "\n", @lines;
-    } // next;
-    # xcatd replaces text outside ASCII, and XML has no carriage returns.
-    $text =~ tr/\t-\x7f/?/c;
-    $text =~ s/\r\n?/\n/g;
-    print "$table\n$text\0";
-  }`;
-
 /** Leaves out a table that cannot be read. Half of the time is left for asking xcatd. @throws Failure `storage-*`. */
 async function readFromDatabase(names: readonly string[], latest: Deadline): Promise<Map<string, Row[]>> {
   const deadline = latest.within(latest.remaining() / 2);
-  const { stdout } = await runXcat('perl', ['-e', program, cfglocFile, configurationDirectory, ...names], { deadline });
+  const { stdout } = await runXcat('perl', ['-e', printTables, cfglocFile, configurationDirectory, ...names], {
+    deadline,
+  });
   // A program that was killed has not ended its last table.
   const complete = stdout.split('\0').slice(0, -1);
   return new Map(complete.map((text) => [text.slice(0, text.indexOf('\n')), parseTable(text)]));

@@ -3,6 +3,7 @@ import { failureCause, failureText } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ask, isPerlTrue, type Row, runXcat } from './client';
+import printSchemas from './print-schemas.pl';
 import { keyColumnOf } from './references/schema';
 
 // The values that xCAT's tables need for a management node that fails over, and the commands that change and create tables.
@@ -238,12 +239,6 @@ export interface TableSchema {
   /** The one among them that has the name of a node or group, if the table is keyed by node. */
   readonly nodeKey?: string | undefined;
 }
-
-const printSchemas = String.raw`
-  require xCAT::Schema;
-  while (my ($table, $spec) = each %xCAT::Schema::tabspec) {
-    printf "\ntable %s %s %s %s\n", $table, $spec->{nodecol} // 'node', map { join ',', @{$spec->{$_} // []} } 'cols', 'keys';
-  }`;
 
 /** Returns the tables of the installed xCAT, with those that the site has added. It needs no xcatd. @throws Failure `xcat-dump`. */
 export async function tableSchemas(deadline: Deadline): Promise<Map<string, TableSchema>> {

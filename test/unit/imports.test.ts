@@ -94,7 +94,7 @@ function importsOf(file: string): { ours: string[]; others: string[] } {
 }
 
 function pathOf(name: string): string {
-  return name.endsWith('.json') ? name : `${name.replace(/\.js$/, '')}.ts`;
+  return /\.(json|pl|pm)$/.test(name) ? name : `${name.replace(/\.js$/, '')}.ts`;
 }
 
 function folderOf(file: string): string {

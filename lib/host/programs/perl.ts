@@ -41,3 +41,21 @@ export async function loadPerlModules(
 export function perlString(text: string): string {
   return `'${text.replace(/['\\]/g, '\\$&')}'`;
 }
+
+type Setting = string | number | readonly string[];
+
+/**
+ * Gives a value to each variable that a Perl file declares with a line such as `my $name; # setting`. A list becomes an array, or the keys
+ * of a hash. @throws Error unless `settings` has exactly those names.
+ */
+export function withSettings(source: string, settings: Readonly<Record<string, Setting>>): string {
+  const unused = new Set(Object.keys(settings));
+  const text = source.replace(/^my ([$@%])(\w+); # setting$/gm, (_line, sigil: string, name: string) => {
+    if (!unused.delete(name)) throw new Error(`the Perl setting ${name} has no value`);
+    const values = [settings[name]].flat().map((value) => perlString(String(value)));
+    if (sigil === '$') return `my $${name} = ${values[0]};`;
+    return `my ${sigil}${name} = ${sigil === '%' ? 'map { $_ => 1 } ' : ''}(${values.join(', ')});`;
+  });
+  if (unused.size > 0) throw new Error(`the Perl file has no setting ${[...unused].join(', ')}`);
+  return text;
+}

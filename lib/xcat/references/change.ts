@@ -10,6 +10,7 @@ import { nodeRange } from '../node-range';
 import { type AttributeChange, changeCommand } from '../tables';
 import { cellOf, rowsByKey } from './rows';
 import { keyColumnOf } from './schema';
+import updateProgram from './update-cells.pl';
 
 const tableChangesLimitMs = 1_800_000;
 
@@ -92,60 +93,8 @@ export function groupBy<T>(items: readonly T[], keyOfItem: (item: T) => string):
   return groups;
 }
 
-// None of xCAT's commands changes a cell only if it still has a given value (docs/xcat.md, section 6). Like chtab, this program writes to
-// the database itself, through the drivers that xCAT uses.
-
-const program = String.raw`
-  use strict;
-  use DBI;
-  umask 077;
-  my ($table, $key) = @ARGV;
-  my ($location, @changes) = split /\0/, do { local $/; <STDIN> }, -1;
-  my ($source, $user, $password) = split /\|/, $location;
-  $source =~ s/^dbi://;
-  my $is_sqlite = $source =~ /^SQLite:/;
-  $source .= "/$table.sqlite" if $is_sqlite;
-  my $db = DBI->connect("dbi:$source", $user, $password, {RaiseError => 1, PrintError => 0});
-  my ($sql_table, $sql_key) = map { $db->quote_identifier($_) } $table, $key;
-
-  # SQLite locks the file, and level 3 flushes the deletion of its journal too. On a server each statement commits: a transaction over
-  # many rows could deadlock with one of xCAT's, which does not retry.
-  if ($is_sqlite) { $db->do($_) for 'PRAGMA synchronous = 3', 'BEGIN IMMEDIATE' }
-
-  # tabdump has printed question marks for text outside ASCII. The real text is taken from the cell.
-  my $unprintable = qr/(?:\?|[^\t-\x7f])+/;
-  sub printed { ($_[0] // '') =~ s/$unprintable/?/gr }
-
-  sub text_of { 'COALESCE(' . $db->quote_identifier($_[0]) . ", '')" }
-  sub is_unchanged {
-    my $text = text_of($_[0]);
-    # MariaDB would ignore case and trailing blanks.
-    $source =~ /^(mysql|MariaDB):/ ? "BINARY CONVERT($text USING utf8mb4) = CONVERT(? USING utf8mb4)" : "$text = ?";
-  }
-
-  my %rows;
-  push @{$rows{printed($_->{$key})}}, $_ for @{$db->selectall_arrayref("SELECT * FROM $sql_table", {Slice => {}})};
-  while (my ($name, $column, $found, $wanted) = splice @changes, 0, 4) {
-    my ($row, $twin) = @{$rows{printed($name)} // []};
-    die "error: several rows have $key=$name, as tabdump prints it: give each a name of its own\n" if $twin;
-    my $value = $row ? $row->{$column} // '' : '';
-    next if printed($value) ne printed($found);
-    if (!$row) {
-      # A network needs more than a name.
-      next if $table eq 'networks' || $name =~ $unprintable;
-      # Somebody else may add it first.
-      eval { $db->prepare_cached("INSERT INTO $sql_table ($sql_key) VALUES (?)")->execute($name) };
-      $rows{$name} = [$row = {$key => $name}];
-    }
-    my @texts = $value =~ /$unprintable/g;
-    $wanted =~ s{($unprintable)}{shift(@texts) // $1}ge;
-    my $update = sprintf "UPDATE $sql_table SET %s = ? WHERE $sql_key = ? AND %s", $db->quote_identifier($column), is_unchanged($column);
-    $db->prepare_cached($update)->execute(length $wanted ? $wanted : undef, $row->{$key}, $value);
-    next if length $wanted;
-    my $is_empty = join ' AND ', map { text_of($_) . " = ''" } sort grep { $_ ne $key } keys %$row;
-    $db->prepare_cached("DELETE FROM $sql_table WHERE $sql_key = ? AND $is_empty")->execute($row->{$key});
-  }
-  $db->commit if $is_sqlite;`;
+// None of xCAT's commands changes a cell only if it still has a given value (docs/xcat.md, section 6). Like chtab, update-cells.pl writes
+// to the database itself, through the drivers that xCAT uses.
 
 /**
  * Changes those cells of one table that still have the value that was read. A missing row is added, and one with no value left is deleted.
@@ -161,7 +110,7 @@ export async function updateCells(
   // On standard input, because the location has the password.
   const input = [location, ...changes.flatMap((change) => [...cellOf(change), change.found, change.wanted])].join('\0');
   const options = { deadline, timeoutMs: deadline.remaining(), input, stop };
-  const result = await runXcat('perl', ['-e', program, table, keyColumnOf(table)], options);
+  const result = await runXcat('perl', ['-e', updateProgram, table, keyColumnOf(table)], options);
   stop?.throwIfAborted();
   if (result.code !== 0) throw new Failure('xcat-change', `cannot change table ${table}: ${failureCause(result)}`);
 }

@@ -20,7 +20,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   },
   'It is code, and not printed': {
     'lib/resources/services/nfs/service.ts': ['/bin/dd if=… of=…'],
-    'lib/resources/services/xcatd/flush-hook.ts': ['makedns -n'],
     'packaging/packages/rpm.ts': ['cp -a …/. %{buildroot}'],
   },
   'It describes a step of a plan, and does not run as it stands': {

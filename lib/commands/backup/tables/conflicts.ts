@@ -6,6 +6,7 @@ import { runXcat } from '../../../xcat/client';
 import { isExpression } from '../../../xcat/references/rows';
 import type { Difference } from './difference';
 import { addressColumns } from './node-addresses';
+import printValues from './print-values.pl';
 import { columnValues, groupsByNode, readable, streamRows } from './rows';
 
 // If only some rows go back, they may give a node an address or MAC that another node has got since the backup.
@@ -76,13 +77,6 @@ function nodeValues(
   }
   return byNode;
 }
-
-const printValues = String.raw`
-  require xCAT::Table;
-  while (<STDIN>) {
-    my ($node, $expression) = /^(.*?)\t(.*)/ or next;
-    print "$node\t", xCAT::Table::transRegexAttrs($node, $expression) // '', "\n";
-  }`;
 
 /** Has xCAT compute the value of an expression for each node. That needs neither xcatd nor the database. Undefined if it fails. */
 async function evaluate(expressions: readonly [string, string][]): Promise<Map<string, string> | undefined> {

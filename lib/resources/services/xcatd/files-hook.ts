@@ -1,49 +1,15 @@
-import { perlString } from '../../../host/programs/perl';
+import { withSettings } from '../../../host/programs/perl';
 import { recordFile, runFiles, runRecords } from '../../../host/run-state';
 import { commandsUsingFiles } from '../../host-files/commands';
 import { fileTables } from '../../host-files/file-tables';
+import filesHook from './files-hook.pm';
 
 /** Perl for the module that xCAT's programs load, about the files that move with the management node. */
 export function filesHookText(): string {
-  return `my %uses_files = map { $_ => 1 } qw(${commandsUsingFiles.join(' ')});
-my %names_files = map { $_ => 1 } qw(${fileTables.join(' ')});
-my (%written_tables, $marks_tables);
-
-# If a user's request may need a file that is not the management node's, returns its options and actions. Values may be secret.
-sub words_if_unsettled {
-    my $message = shift;
-    return if !$uses_files{ $message->{command}[0] } || !defined(($message->{_xcat_authname} || [])->[0]);
-    return if !-e ${perlString(recordFile(runRecords.unsettledFiles))};
-    return [ grep { /^(--?[a-zA-Z]+|[a-z]+)$/ } map { s/=.*//sr } ref $message->{arg} ? @{ $message->{arg} } : () ];
-}
-
-sub mark_written_tables {
-    local ($!, $_);
-    open(my $mark, '>', ${perlString(runFiles.changedTable(''))} . $_) for keys %written_tables;
-}
-
-# Marks each table that names files when it has been written, and again when that has been committed.
-sub mark_changed_tables {
-    return if !defined &xCAT::Table::commit || $marks_tables++;
-    no strict 'refs';
-    for my $name (qw(addAttribs setAttribs setAttribsWhere setNodesAttribs delEntries commit)) {
-        my $method = xCAT::Table->can($name) or next;
-        *{"xCAT::Table::$name"} = sub {
-            # The method shifts its object off the same @_.
-            my $self = $_[0];
-            my $table = $self->{tabname};
-            $written_tables{$table} = 1 if $name ne 'commit' && $names_files{$table};
-            return &$method if !%written_tables;
-            my @result = wantarray ? &$method : scalar &$method;
-            mark_written_tables();
-            %written_tables = () if $name eq 'commit' || $self->{autocommit};
-            return wantarray ? @result : $result[0];
-        };
-    }
-}
-
-# xCAT::Table may be what is loading this file, or may come later.
-mark_changed_tables();
-INIT { mark_changed_tables() }
-`;
+  return withSettings(filesHook, {
+    uses_files: commandsUsingFiles,
+    names_files: fileTables,
+    unsettled_record: recordFile(runRecords.unsettledFiles),
+    mark_prefix: runFiles.changedTable(''),
+  });
 }

@@ -1,16 +1,16 @@
-/**
- * Perl for the module that xcatd loads. Before xcatd listens and before it exits, it kills other TFTP servers, and on Debian and Ubuntu then
- * sleeps for a second (docs/xcat.md, section 1). That achieves nothing while xcatha's server has the port. An xcatd without these functions
- * is left as it is.
- */
-export const tftpHookText = `# xcatd need not wait for other TFTP servers to end while xcatha-tftp.service has the port.
+# Before xcatd listens and before it exits, it kills other TFTP servers, and on Debian and Ubuntu then sleeps for a second. That achieves
+# nothing while xcatha-tftp.service has the port. An xcatd without these functions is left as it is.
+package xCAT_schema::xcatha;
+use strict;
+no warnings;
+
 sub is_tftp_replaced {
     return system(qw(systemctl is-active --quiet xcatha-tftp)) == 0;
 }
 
 INIT {
     return unless defined &main::scan_plugins;
-    my $scan_plugins = \\&main::scan_plugins;
+    my $scan_plugins = \&main::scan_plugins;
     *main::scan_plugins = sub {
         my $is_rescan = $_[1];
         return &$scan_plugins if $is_rescan || !eval { require "$::XCATROOT/lib/perl/xCAT_plugin/AAsn.pm" };
@@ -22,7 +22,8 @@ INIT {
 
 INIT {
     return unless defined &main::stop_tftp_service;
-    my $stop = \\&main::stop_tftp_service;
+    my $stop = \&main::stop_tftp_service;
     *main::stop_tftp_service = sub { &$stop unless is_tftp_replaced() };
 }
-`;
+
+1;
