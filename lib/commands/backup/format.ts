@@ -10,6 +10,7 @@ import { bytesText } from '../../host/storage/directory';
 import type { Versions } from '../../inspection/facts/versions';
 import type { OptionTexts } from '../../options';
 import { accountsName, type Dump, dumpName } from '../../resources/database/dump-files';
+import { withCompanions } from '../../xcat/files/image-archives';
 import type { NeededFile } from '../../xcat/files/missing';
 import type { DatabaseEngine } from '../../xcat/layout';
 import type { NodeRecord } from '../../xcat/records/node-record';
@@ -49,6 +50,11 @@ export interface ExcludedPath {
 /** Whether a restore uses what the host's own disk has at such a path, unless another backup has it. */
 export function isSparedOnHost({ isReproducible, omitted }: ExcludedPath): boolean {
   return isReproducible ?? omitted !== undefined;
+}
+
+/** Those paths, and the checksums that belong to them. */
+export function pathsSparedOnHost(leftOut: readonly ExcludedPath[]): string[] {
+  return withCompanions(leftOut.filter(isSparedOnHost).map(({ path }) => path));
 }
 
 /** Which of the site's own files a backup has. */

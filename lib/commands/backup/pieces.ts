@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { countMembers, packFiles, sha256 } from '../../host/files/archive';
 import { bytesOf, describeFile, type ListedFile, stateText, textOf } from '../../host/files/listing';
 import { tryCall } from '../../ocf/failure';
+import { isInWorkDirectory } from '../../xcat/files/image-archives';
 import { listBackups, listUnusableBackups, pieceKey, pieceName, readChecksums, recordChecksum } from './format';
 import type { BackupJob } from './job';
 
@@ -54,7 +55,9 @@ export async function saveInPieces(
 }
 
 async function* filesToSave(sources: readonly Files[], { omissions }: BackupJob): AsyncGenerator<FileToSave> {
-  for (const source of sources) for await (const file of source) if (!omissions?.omits(file)) yield file;
+  for (const source of sources) {
+    for await (const file of source) if (!isInWorkDirectory(file.path) && !omissions?.omits(file)) yield file;
+  }
 }
 
 function treeOf(file: FileToSave): string | undefined {

@@ -10,6 +10,7 @@ import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import { readLastRun } from '../../resources/host-files/report';
 import { customApacheFiles } from '../../resources/services/web-configuration';
+import { withCompanions } from '../../xcat/files/image-archives';
 import { type NeededFile, neededFiles } from '../../xcat/files/missing';
 import { foreignMounts } from '../../xcat/files/table-files';
 import { credentialHomes } from '../../xcat/files/users';
@@ -60,7 +61,7 @@ export async function saveSiteFiles(
     measured.push({ ...item, ...(size && { bytes: size.bytes }) });
   }
   const leftOut = [...measured, ...selection.unsaved];
-  const unsaved = leftOut.map(({ path }) => path);
+  const unsaved = withCompanions(leftOut.map(({ path }) => path));
   const isLacking = ({ path }: NeededFile) =>
     !existsSync(path) || (isBelow(path, unsaved) && !isBelow(path, selection.exceptions));
   const needed = await neededFiles(tables, directory, Deadline.in(tarTimeoutMs)).catch(() => undefined);
@@ -75,6 +76,10 @@ export async function saveSiteFiles(
     leftOut,
     needed: needed?.filter(isLacking),
   };
+}
+
+function reproduciblePaths({ reproducible }: FileSelection): string[] {
+  return withCompanions(reproducible.map(({ path }) => path));
 }
 
 /** Writes boot.tar, and returns the reproducible paths that it does not have in full. */
@@ -97,7 +102,7 @@ async function saveInstall(
       for (const file of changed) yield { ...file, tree };
     }
   }
-  const leftOut = selection.reproducible.map(({ path }) => path);
+  const leftOut = reproduciblePaths(selection);
   const exceptions = selection.exceptions.filter((path) => isBelow(path, install));
   await saveInPieces('boot.tar', directory, [list(install, leftOut), list(exceptions), changedMedia()], saving);
   return selection.reproducible
@@ -112,7 +117,7 @@ async function saveLocal(selection: FileSelection, layout: DataLayout, saving: B
   const exceptions = selection.exceptions.filter((path) => !isBelow(path, shared));
   const paths = [...selection.local, ...exceptions];
   if (paths.length === 0) return [];
-  const pruned = [...selection.reproducible.map(({ path }) => path), ...shared, ...foreign, destination];
+  const pruned = [...reproduciblePaths(selection), ...shared, ...foreign, destination];
   const entries = new Set([
     ...paths.flatMap(parentDirs),
     ...(await findPaths(selection.local, { pruned }, stop)),

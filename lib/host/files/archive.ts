@@ -85,6 +85,7 @@ function isAboutChangedDirectory(line: string, top: string): boolean {
 
 /**
  * Extracts an archive. Use `owners` 'numbers' to keep the UIDs of node images, and 'names' to map a daemon's files to its local account.
+ * What is left out is given as wildcard patterns: `excluded` of whole paths, and `excludedNames` of names in any directory.
  * @throws Error.
  */
 export async function unpack(
@@ -93,6 +94,7 @@ export async function unpack(
   owners: 'numbers' | 'names',
   stop: AbortSignal,
   excluded: readonly string[] = [],
+  excludedNames: readonly string[] = [],
 ): Promise<void> {
   const flags = [...attributeFlags(top), ...(owners === 'numbers' ? ['--numeric-owner'] : [])];
   const args = [
@@ -100,6 +102,8 @@ export async function unpack(
     `--file=${file}`,
     '--same-permissions',
     ...flags,
+    // These come before the option that anchors the patterns.
+    ...excludedNames.map((pattern) => `--exclude=${pattern}`),
     ...excluding(excluded),
     `--directory=${top}`,
   ];

@@ -6,6 +6,7 @@ import { tryCall } from '../../ocf/failure';
 import type { Row } from '../client';
 import { pathsInValue } from '../data-paths';
 import { enabledRows, type TableRows } from '../references/rows';
+import { initrdNames, packedNames } from './image-archives';
 import { foreignMounts, siteDirectories } from './table-files';
 
 // The large files that xCAT's commands can regenerate.
@@ -20,10 +21,8 @@ export interface RebuildablePath {
   readonly packs?: { readonly image: string; readonly root: string };
 }
 
-const packed = ['gz', 'sfs', 'cpio.gz', 'cpio.xz', 'tar.gz', 'tar.xz'].map((suffix) => `rootimg.${suffix}`);
-
 /** In an image's rootimgdir: the output of genimage. */
-const generated = ['rootimg', 'kernel', 'initrd.gz', 'initrd-stateless.gz', 'initrd-statelite.gz'];
+const generated = ['rootimg', 'kernel', ...initrdNames];
 
 /** The enabled images, each with the columns of osimage and linuximage. */
 function linuxImages(tables: TableRows): Row[] {
@@ -66,7 +65,7 @@ export function rebuildablePaths(tables: TableRows): RebuildablePath[] {
       ...ofMedia,
       copies,
       ...generated.map((name) => ({ path: join(directory, name), reason, kind: 'root' as const })),
-      ...packed.map((name) => ({ path: join(directory, name), reason, packs })),
+      ...packedNames.map((name) => ({ path: join(directory, name), reason, packs })),
     ];
   };
   return [
@@ -101,7 +100,7 @@ export function unfinishedImages(tables: TableRows, directory: string): Unfinish
   return linuxImages(tables)
     .filter(isDiskless)
     .flatMap((image) =>
-      packed.map((file) => ({ name: image.imagename ?? '', path: join(imageDirectory(image, install), file) })),
+      packedNames.map((file) => ({ name: image.imagename ?? '', path: join(imageDirectory(image, install), file) })),
     )
     .filter(({ path }) => !leadsIntoAny(path, skipped) && tryCall(() => isUnfinished(path)));
 }

@@ -1,7 +1,8 @@
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { anyText, ifValid } from '../../host/files/json';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
+import { packedNames } from '../files/image-archives';
 import { type JsonRecord, jsonRecord } from './json-record';
 
 /** An image whose packed form a restore could not bring back. Any that is in its place is older. */
@@ -29,7 +30,8 @@ export async function imagesToPack(directory: string, deadline: Deadline): Promi
   const kinds = await storage.kinds(places);
   const isNewlyPacked = ['-maxdepth', '1', '-name', 'rootimg.*', '-newer', file.path, '-print0'];
   const { stdout } = await storage.run(['/usr/bin/find', '-H', ...places, ...isNewlyPacked]);
-  const packed = stdout.split('\0').map(dirname);
+  // nodeset writes a missing checksum, whatever the age of the archive.
+  const packed = stdout.split('\0').flatMap((path) => (packedNames.includes(basename(path)) ? dirname(path) : []));
   return images
     .filter((image, index) => kinds[index] !== 'absent' && !packed.includes(directory + image.directory))
     .map(({ name }) => name);

@@ -27,6 +27,7 @@ import { unpackedImagesFile } from '../../../xcat/records/unpacked-images';
 import { copyDataStep, type DataUndo, isDataCreatedHere, newManifest } from '../../setup/steps/data';
 import { pieceKey } from '../format';
 import { keptBootFileWarnings, renewBootFiles } from './boot-files';
+import { writeMissingChecksums } from './image-checksums';
 import { removeTree, restoreMedia, unpackedImages } from './media';
 import { archiveSize, type RestoreDetails, restoredPaths, unpackArchive } from './source';
 
@@ -151,6 +152,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
     await restoreMedia(restore, directory, staging, work.stop);
     const copied = attachmentPaths(localPathsContext(context));
     await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
+    await writeMissingChecksums(restore, directory, work.stop);
     await removeStaging(staging);
     for (const record of restore.records)
       await nodeRecordFile(directory, record.node).write(record, Deadline.in(storageAccessMs));

@@ -7,6 +7,7 @@ import { isBelow } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';
 import { shellWord } from '../../../host/programs/shell-word';
 import { errorText, tryCall } from '../../../ocf/failure';
+import { withCompanions } from '../../../xcat/files/image-archives';
 import type { UnpackedImage } from '../../../xcat/records/unpacked-images';
 import {
   type BackupIndex,
@@ -147,7 +148,7 @@ export function pathsFromImages(restore: Pick<RestoreDetails, 'backup' | 'kept' 
 /** Whether `restoreMedia` brings a path from another backup. */
 export function comesFromOtherBackup(restore: RestoreDetails, path: string): boolean {
   const { media, supplements = [] } = restore;
-  const lacking = lackingPaths(restore).map((one) => one.path);
+  const lacking = withCompanions(lackingPaths(restore).map((one) => one.path));
   if (media && isBelow(path, lacking) && isSavedIn(media, path)) return true;
   if (isBelow(path, pathsFromImages(restore).whole)) return true;
   return supplements.some(({ source, paths }) => isBelow(path, paths) && isSavedIn(source, path));
@@ -173,8 +174,7 @@ export async function restoreMedia(
           stop,
         });
       } else {
-        await removeTree(directory + path);
-        await moveTree(staging + path, directory + path);
+        await replaceWithStaged(path, directory, staging);
       }
     }
   };
@@ -190,6 +190,14 @@ export async function restoreMedia(
   }
   // Last, because its changes of media belong on top of the media.
   if (restore.images) await take(restore.images, 'boot.tar', whole, partly);
+}
+
+/** An archive's checksum is replaced with it, or removed if the other backup has none. */
+async function replaceWithStaged(path: string, directory: string, staging: string): Promise<void> {
+  for (const file of withCompanions([path])) {
+    await removeTree(directory + file);
+    if (await existsOnStorage(directory, staging + file)) await moveTree(staging + file, directory + file);
+  }
 }
 
 export async function removeTree(place: string): Promise<void> {

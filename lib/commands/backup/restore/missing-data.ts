@@ -15,7 +15,7 @@ import {
   neededFiles,
 } from '../../../xcat/files/missing';
 import { readFileTables } from '../../../xcat/files/table-files';
-import { excludedPathTexts, isSparedOnHost, missingPieces, omittedPaths } from '../format';
+import { excludedPathTexts, isSparedOnHost, missingPieces, omittedPaths, pathsSparedOnHost } from '../format';
 import { restoreDetails } from './files';
 import { comesFromOtherBackup, editWarnings, pathsFromImages } from './media';
 import { doubtfulCopies, type RestoreDetails, restoredPaths } from './source';
@@ -126,7 +126,7 @@ async function neededBy(context: SetupContext): Promise<readonly NeededFile[] | 
 function willExistAfter(context: SetupContext): (path: string) => boolean {
   const restore = restoreDetails(context);
   const { trees = [], leftOut = [] } = restore.backup?.siteFiles ?? {};
-  const spared = leftOut.filter(isSparedOnHost).map(({ path }) => path);
+  const spared = pathsSparedOnHost(leftOut);
   return (path) => {
     if (isBelow(path, restore.kept)) return existsSync(context.directory + path);
     if (comesFromOtherBackup(restore, path)) return true;

@@ -6,8 +6,10 @@ import { remedy } from '../../../findings/remedy';
 import { unpack } from '../../../host/files/archive';
 import { isBelow } from '../../../host/files/paths';
 import { shellWord } from '../../../host/programs/shell-word';
+import { escapeGlob } from '../../../host/storage/submounts';
 import { errorText, tryCall } from '../../../ocf/failure';
 import type { RestoreRequest } from '../../../options';
+import { companionsOf, workDirectoryPatterns } from '../../../xcat/files/image-archives';
 import {
   archiveFiles,
   type BackupIndex,
@@ -66,7 +68,11 @@ export function archiveSize({ path, backup }: RestoreSource, name: string): numb
   return archiveFiles(path, backup?.files ?? [], name).reduce((sum, file) => sum + statSync(file).size, 0);
 }
 
-/** Extracts an archive with its pieces, as `unpack` does. @throws Error. */
+/**
+ * Extracts an archive with its pieces, as `unpack` does. The checksum of an image that the backup lacks is left out, because it may not
+ * match the image that takes its place. So is the lock of a packimage that was running, which backups of earlier releases have.
+ * @throws Error.
+ */
 export async function unpackArchive(
   { path, backup }: RestoreSource,
   name: string,
@@ -75,7 +81,9 @@ export async function unpackArchive(
   stop: AbortSignal,
   excluded: readonly string[] = [],
 ): Promise<void> {
-  for (const file of archiveFiles(path, backup?.files ?? [], name)) await unpack(file, top, owners, stop, excluded);
+  const orphans = (backup?.siteFiles?.leftOut ?? []).flatMap((one) => companionsOf(one.path)).map(escapeGlob);
+  for (const file of archiveFiles(path, backup?.files ?? [], name))
+    await unpack(file, top, owners, stop, [...excluded, ...orphans], workDirectoryPatterns);
 }
 
 /** Finds and verifies a backup, the newest one in a directory of backups, or the files of dumpxCATdb. @throws Refusal. */

@@ -27,6 +27,8 @@ test('an image is remembered until it has been packed again, or deleted', async 
   utimesSync(join(directory, 'install/a/rootimg.cpio.gz'), 1000, 1000);
   utimesSync(join(directory, record), 2000, 2000);
   t.strictSame(await toPack(), ['a', 'b']);
+  writeFiles(directory, { 'install/a/rootimg.cpio.gz.sha256': '' });
+  t.strictSame(await toPack(), ['a', 'b'], 'nodeset writes the checksum of an old archive');
   writeFiles(directory, { 'install/a/rootimg.sfs': 'in another format' });
   t.strictSame(await toPack(), ['b']);
   rmSync(join(directory, 'install/b'), { recursive: true });
