@@ -150,6 +150,8 @@ for (const [what, change] of [
     t.match(await run('monitor'), { code: 190, reason: `[luggage-lost] could not be restored on this node: ${what}` });
     t.ok(refusesCommands());
     t.equal(refusedCommands().includes('makedns'), what.startsWith('names'), 'makedns needs no key');
+    t.equal(refusedCommands().includes('nodeimport'), what.startsWith('names'), 'nodeimport runs makedns');
+    t.equal(refusedCommands().includes('mknb'), !what.startsWith('names'), 'mknb needs only the key');
     mn1.refuse(undefined);
     t.strictSame([await run('start'), await run('monitor')], [success, success]);
     t.notOk(refusesCommands());
@@ -206,7 +208,7 @@ test('a file in the way of the key makes xcatd refuse the commands that log in',
   const { run } = await node(t, { ...takeover, '/root/.ssh/.id_rsa.xcatha-local': 'earlier' });
   t.strictSame(await run('start'), success);
   t.match(await run('monitor'), { code: 190, reason: /root's ssh key: .* is in the way/ });
-  t.strictSame(refusedCommands(), ['xdsh', 'xdcp', 'updatenode']);
+  t.strictSame(refusedCommands(), ['mknb', 'xdsh', 'xdcp', 'updatenode', 'imgcapture', 'snmove']);
 });
 
 for (const [master, isRun] of [

@@ -1,6 +1,7 @@
 import type { ActionContext } from '../../../ocf/agent';
 import { errorText, Failure } from '../../../ocf/failure';
 import { readTableFile, type SiteTable, siteOf } from '../../../xcat/client';
+import { commandsWith } from '../../../xcat/commands';
 import { restoreRootKeys } from '../../saved-state/root-keys';
 import { restoreHostsEntries } from '../../saved-state/saved-hosts';
 import { restoreOrWarn, type SavedState } from '../../saved-state/saved-state';
@@ -10,20 +11,6 @@ import { installFlushHook } from '../xcatd/flush-hook';
 
 // On a host without the management node's names, makedns -n empties DNS and reports success. So they and root's key are restored before
 // xcatd starts. Letting commands wait inside xcatd would not do: they could take all of its connections, and lock out the start's own.
-
-/** The commands that log in to the nodes. With the host's own key, some would even install that there. */
-const commandsNeedingKey = ['xdsh', 'xdcp', 'updatenode'];
-/** Without the names, these reach no node, or leave the nodes out of what they write. Only a restored /etc/hosts is saved. */
-const commandsNeedingNames = [
-  ...commandsNeedingKey,
-  'makehosts',
-  'makedns',
-  'makedhcp',
-  'makeknownhosts',
-  'nodeset',
-  'rinstall',
-  'winstall',
-];
 
 /** The errors that a start tolerates, such as a full disk. A part that has been restored has none. */
 export type RestoreWarnings = Readonly<Record<'key' | 'names', readonly string[]>>;
@@ -52,9 +39,12 @@ export async function restoreNamesAndKeys(
     updateStartedState(instance, () => ({ hostsRestored }));
   }
   if (!savedState) return { key, names };
-  const refusedForKey = key.length > 0 ? commandsNeedingKey : [];
+  const refused = new Set([
+    ...(key.length > 0 ? commandsWith('needsKey') : []),
+    ...(names.length > 0 ? commandsWith('needsNames') : []),
+  ]);
   try {
-    await installFlushHook(names.length > 0 ? commandsNeedingNames : refusedForKey, deadline);
+    await installFlushHook([...refused], deadline);
   } catch (error) {
     const lacking = [...key, ...names].join('; ');
     if (lacking !== '') {

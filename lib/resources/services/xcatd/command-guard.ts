@@ -6,6 +6,7 @@ import { withSettings } from '../../../host/programs/perl';
 import { callerVariable } from '../../../host/programs/run';
 import { selfCommand } from '../../../host/programs/self';
 import { runRecords, runStateDirectory } from '../../../host/run-state';
+import { commandsWith } from '../../../xcat/commands';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
 import guardModule from './command-guard.pm';
 import { flushHookFile, refusalCode } from './flush-hook';
@@ -32,7 +33,7 @@ export function guardModuleText(ask: readonly string[]): string {
   return withSettings(guardModule, {
     ask,
     configures_service: serviceNames.flatMap(commandsConfiguring),
-    loads_client_late: ['xdsh', 'xdcp', 'genimage'],
+    loads_client_late: commandsWith('loadsClientLate'),
     attachment_records: `${runStateDirectory()}/${runRecords.attachedData}*`,
     refusal_code: refusalCode,
     caller_variable: callerVariable,

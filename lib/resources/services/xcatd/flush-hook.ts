@@ -8,6 +8,7 @@ import { runOk } from '../../../host/programs/run';
 import { selfCommand } from '../../../host/programs/self';
 import { runFiles } from '../../../host/run-state';
 import type { Deadline } from '../../../ocf/deadline';
+import { commandsWith } from '../../../xcat/commands';
 import { configurationDirectory } from '../../../xcat/layout';
 import { makednsMark } from '../dns/main-files';
 import { filesHookText } from './files-hook';
@@ -25,19 +26,11 @@ const moduleDirectory = dirname(flushHookFile);
 /** With this exit code, `updateHosts` refuses a command, and prints why. */
 export const refusalCode = 75;
 
-/** The commands that write files which the next active node needs. */
-export const commandsNeedingFlush = [
-  ...['nodeset', 'rinstall', 'winstall', 'makehosts', 'makedns', 'makedhcp'],
-  ...['mknb', 'copycds', 'genimage', 'packimage'],
-  // The last request of a genimage whose client has built the image itself.
-  'saveimgdata',
-];
-
 /** The commands that look up the nodes' addresses in /etc/hosts. */
-export const commandsReadingHosts = ['makedns', 'makedhcp'];
+export const commandsReadingHosts = commandsWith('readsHosts');
 
 interface HookSettings {
-  /** Runs after one of `commandsNeedingFlush`, with its name. */
+  /** Runs after a command that writes files, with its name. */
   readonly flush: readonly string[];
   /** Runs before one of `commandsReadingHosts` or `commandsUsingFiles`, with its name. Any exit code but `refusalCode` is ignored. */
   readonly updateHosts: readonly string[];
@@ -51,7 +44,7 @@ export function flushHookText(
   tables = configurationDirectory,
 ): string {
   const main = withSettings(flushHook, {
-    writes_files: commandsNeedingFlush,
+    writes_files: commandsWith('writesFiles'),
     flush,
     reads_hosts: commandsReadingHosts,
     update_hosts: updateHosts,

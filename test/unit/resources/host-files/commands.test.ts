@@ -53,3 +53,11 @@ test('they are refused until the start has compared the files, but not because s
   );
   t.strictSame(refused({ unsettled: [], failure: 'the storage is full' }), []);
 });
+
+test('a command that runs nodeset itself, or copies the files of an image, is refused for those files', async (t) => {
+  const commands = ['nodeimport', 'snmove', 'imgexport', 'geninitrd', 'imgimport', 'constructor'];
+  const refusedFor = (use: string) => commands.filter((command) => fileRefusal(command, [], inConflict(use)));
+  t.strictSame(refusedFor('template'), ['nodeimport', 'snmove', 'imgexport']);
+  t.strictSame(refusedFor('plain'), ['nodeimport', 'snmove', 'imgexport', 'geninitrd']);
+  t.strictSame(refusedFor('source'), []);
+});

@@ -51,6 +51,16 @@ test('xcatd flushes after the output of a command, and before the client is told
     t.strictSame(perl(t, command, xcatd).lines, ['client: data', 'flushed', 'client: serverdone'], command);
 });
 
+test('a command that writes images or keys, or that runs makehosts itself, flushes too', async (t) => {
+  for (const command of ['imgimport', 'imgcapture', 'liteimg', 'geninitrd', 'addkit', 'mkzone', 'nodeimport', 'snmove'])
+    t.strictSame(perl(t, command, xcatd).lines, ['client: data', 'flushed', 'client: serverdone'], command);
+});
+
+test('the requests of booting nodes wait for no flush', async (t) => {
+  for (const command of ['nextdestiny', 'getpostscript', 'findme', 'discovered', 'updatenodestat'])
+    t.strictSame(perl(t, command, xcatd).lines, ['client: data', 'client: serverdone'], command);
+});
+
 test('makedns and makedhcp wait for the update of /etc/hosts, and run even if it fails', async (t) => {
   const updateHosts = 'sleep 0.1; echo updated >&2; echo not for the client; exit 1';
   const usual = ['client: data', 'flushed', 'client: serverdone'];

@@ -41,6 +41,7 @@ for (const [title, count] of [
   ['copycds', 1],
   ['nodestat to all for nagios@monitor: nodestat instance', 0],
   ['getipmicons to cn1 for root@localhost', 0],
+  ['gethmccon to cn1 for root@localhost', 0],
   ['getpostscript', 0],
   ['nextdestiny for root@sn1', 0],
   ['sitescript for cn1', 0],
