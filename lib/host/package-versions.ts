@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs';
 import type { Deadline } from '../ocf/deadline';
+import { queryPackages } from './package-query';
 import { isInstalled, runOk, runToEnd } from './programs/run';
 
 export interface InstalledPackage {
@@ -13,7 +14,7 @@ export interface InstalledPackage {
 /** The packages whose names match, and whose files are all in place. @throws Failure as runOk; system errors. */
 export async function packageVersions(names: RegExp, deadline: Deadline): Promise<InstalledPackage[]> {
   const query = async (program: string, words: readonly string[]) => {
-    const { stdout = '' } = isInstalled(program) ? await runOk(program, words, { deadline }) : {};
+    const stdout = isInstalled(program) ? await queryPackages(program, words, deadline) : '';
     const rows = stdout.split('\n').map((line) => line.split(' '));
     return rows.filter(([name = '']) => names.test(name));
   };

@@ -1,10 +1,13 @@
-import { createHash } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync, realpathSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { Deadline } from '../ocf/deadline';
 import { tryCall } from '../ocf/failure';
 import { listDir, readLocalFile } from './files/local-file';
+import { matchesDigest } from './files/package-digest';
 import { sortedUnique } from './lists';
+import { queryOptions, queryPackages } from './package-query';
+import { isHostFile } from './programs/process-search';
+import { openFiles } from './programs/processes';
 import { isInstalled, run, runOk } from './programs/run';
 
 // Queries the package managers.
@@ -19,7 +22,18 @@ export interface PackagedFile {
   readonly built: number;
 }
 
+/** A symbolic link of a package. dpkg does not record the type of a path, so there it is any path that may be one. */
+export interface PackagedLink {
+  readonly path: string;
+  readonly package: string;
+  /** Undefined with dpkg, where only the link itself has it. */
+  readonly target: string | undefined;
+  /** A link with a later time is not the one that the package has installed. In seconds since the epoch. */
+  readonly latestTime: number;
+}
+
 const dpkgDirectory = '/var/lib/dpkg/info';
+const rpmDirectories = ['/var/lib/rpm', '/usr/lib/sysimage/rpm'];
 
 /** The files of the installed deb packages whose names match. Throws system errors. */
 export function debFiles(names: RegExp): PackagedFile[] {
@@ -34,15 +48,49 @@ export function debFiles(names: RegExp): PackagedFile[] {
   });
 }
 
+/** The paths of the installed deb packages whose names match that have neither a digest nor paths below them. Throws system errors. */
+export function debLinks(names: RegExp): PackagedLink[] {
+  const files = debFiles(names);
+  const regular = new Set(files.map(({ path }) => path));
+  return listDir(dpkgDirectory).flatMap((entry) => {
+    const name = /^([^:]+)(?::.*)?\.list$/.exec(entry)?.[1];
+    if (name === undefined || !names.test(name)) return [];
+    const list = join(dpkgDirectory, entry);
+    const built = files.find((file) => file.package === name)?.built ?? 0;
+    const latestTime = Math.max(built, Math.floor(statSync(list).mtimeMs / 1000));
+    const paths = readLocalFile(list)?.match(/^\/.+$/gm) ?? [];
+    const directories = new Set(paths.map(dirname));
+    return paths
+      .filter((path) => !regular.has(path) && !directories.has(path))
+      .map((path) => ({ path, package: name, target: undefined, latestTime }));
+  });
+}
+
+/** What rpm prints in this format for the installed packages whose names match. @throws Failure as runOk. */
+async function rpmListing(names: RegExp, format: string, deadline: Deadline): Promise<string> {
+  if (!isInstalled('rpm')) return '';
+  const everyName = ['--query', '--queryformat=%{NAME}\\n', '--all', '--nodigest', '--nosignature'];
+  const installed = (await queryPackages('rpm', everyName, deadline)).split('\n').filter((name) => names.test(name));
+  if (installed.length === 0) return '';
+  return queryPackages('rpm', ['--query', `--queryformat=${format}`, ...installed], deadline);
+}
+
+/** The links of the installed rpm packages whose names match. @throws Failure as runOk. */
+export async function rpmLinks(names: RegExp, deadline: Deadline): Promise<PackagedLink[]> {
+  const format = '[%{=NAME} %{=INSTALLTIME} %{FILEMTIMES} %{FILENAMES}\\t%{FILELINKTOS}\\n]';
+  const lines = (await rpmListing(names, format, deadline)).matchAll(/^(\S+) (\d+) (\d+) (\/.*)\t(.+)$/gm);
+  return [...lines].map(([, name = '', installed, modified, path = '', target]) => ({
+    path,
+    package: name,
+    target,
+    latestTime: Math.max(Number(installed), Number(modified)),
+  }));
+}
+
 /** The files of the installed rpm packages whose names match. @throws Failure as runOk. */
 export async function rpmFiles(names: RegExp, deadline: Deadline): Promise<PackagedFile[]> {
-  if (!isInstalled('rpm')) return [];
-  const query = async (format: string, words: readonly string[]) =>
-    (await runOk('rpm', ['--query', `--queryformat=${format}`, ...words], { deadline, timeoutMs: 20_000 })).stdout;
-  const all = await query('%{NAME}\\n', ['--all', '--nodigest', '--nosignature']);
-  const installed = all.split('\n').filter((name) => names.test(name));
-  if (installed.length === 0) return [];
-  const files = await query('[%{=NAME} %{=BUILDTIME} %{FILEMTIMES} %{FILEDIGESTS} %{FILENAMES}\\n]', installed);
+  const format = '[%{=NAME} %{=BUILDTIME} %{FILEMTIMES} %{FILEDIGESTS} %{FILENAMES}\\n]';
+  const files = await rpmListing(names, format, deadline);
   const lines = [...files.matchAll(/^(\S+) (\d+) (\d+) ([0-9a-f]{64}|[0-9a-f]{32}) (.+)$/gm)];
   return lines.map(([, name = '', begun, modified, digest = '', path = '']) => ({
     path,
@@ -53,15 +101,24 @@ export async function rpmFiles(names: RegExp, deadline: Deadline): Promise<Packa
   }));
 }
 
-/** Whether this is the file that dpkg or rpm keeps open and locked while it installs packages, whichever program has called it. */
-export function isPackageLock(path: string): boolean {
-  return path === '/var/lib/dpkg/lock' || path.endsWith('/.rpm.lock');
+/**
+ * Whether a process installs packages on this host. dpkg and rpm then keep their lock open, whichever program has called them. The lock
+ * of an image or a container does not count.
+ */
+export function holdsPackageLock(pid: number): boolean {
+  return openFiles(pid).some(({ fd, target }) => isPackageLock(target) && isHostFile(pid, `fd/${fd}`));
+}
+
+function isPackageLock(path: string): boolean {
+  if (!/\/(lock|\.rpm\.lock)$/.test(path)) return false;
+  const locks = ['/var/lib/dpkg/lock', ...rpmDirectories.map((directory) => join(directory, '.rpm.lock'))];
+  return locks.some((lock) => path === lock || path === tryCall(() => realpathSync(lock)));
 }
 
 /** The files that change when a package is installed or removed. */
 export const packageDatabases = [
   '/var/lib/dpkg/status',
-  ...['/var/lib/rpm', '/usr/lib/sysimage/rpm'].flatMap((directory) =>
+  ...rpmDirectories.flatMap((directory) =>
     ['Packages', 'Packages.db', 'rpmdb.sqlite'].map((name) => join(directory, name)),
   ),
 ];
@@ -79,7 +136,7 @@ export async function installedPackages(isWanted: (path: string) => boolean, dea
   const versions = new Map<string, string[]>();
   const owners: Record<string, string> = {};
   for (const [program, words] of Object.entries(queries).filter(([name]) => isInstalled(name))) {
-    const { stdout } = await runOk(program, words, { deadline, timeoutMs: 20_000 });
+    const stdout = await queryPackages(program, words, deadline);
     for (const [, name = '', version = '', files = ''] of stdout.matchAll(/^installed (\S+) (\S+)((?:\n .*)*)/gm)) {
       versions.set(name, [...(versions.get(name) ?? []), version]);
       for (const path of files.split('\n ').filter(isWanted)) owners[path] = name;
@@ -91,14 +148,17 @@ export async function installedPackages(isWanted: (path: string) => boolean, dea
 /** Those of the files that no package has installed, or that have been edited since. @throws Failure as runOk; system errors. */
 export async function modifiedOrUnownedFiles(paths: readonly string[], deadline: Deadline): Promise<string[]> {
   if (paths.length === 0) return [];
-  const limit = { deadline, timeoutMs: 20_000 };
   const listings: string[] = [];
   if (isInstalled('dpkg-query'))
-    listings.push((await runOk('dpkg-query', ['--show', `--showformat=\${Conffiles}\\n`], limit)).stdout);
+    listings.push(await queryPackages('dpkg-query', ['--show', `--showformat=\${Conffiles}\\n`], deadline));
   if (isInstalled('rpm')) {
     const format = '--queryformat=[ %{FILENAMES} %{FILEDIGESTS}\\n]';
     // rpm fails if one of the files is in no package.
-    const { stdout, timedOut } = await run('rpm', ['--query', format, '--file', ...paths], limit);
+    const { stdout, timedOut } = await run(
+      'rpm',
+      ['--query', format, '--file', ...paths],
+      queryOptions('rpm', deadline),
+    );
     if (timedOut) throw new Error('rpm --query does not answer');
     listings.push(stdout);
   }
@@ -108,9 +168,7 @@ export async function modifiedOrUnownedFiles(paths: readonly string[], deadline:
   if (paths.some((path) => !digests.has(path))) for (const { path, digest } of debFiles(/./)) digests.set(path, digest);
   return paths.filter((path) => {
     const digest = digests.get(path);
-    if (digest === undefined) return true;
-    const hash = createHash(digest.length === 32 ? 'md5' : 'sha256');
-    return hash.update(readFileSync(path)).digest('hex') !== digest;
+    return digest === undefined || !matchesDigest(readFileSync(path), digest);
   });
 }
 
@@ -125,7 +183,7 @@ export async function packagedDigests(
   };
   const digests: Record<string, string> = {};
   for (const [program, words] of Object.entries(queries).filter(([name]) => isInstalled(name))) {
-    const { stdout } = await runOk(program, words, { deadline, timeoutMs: 20_000 });
+    const stdout = await queryPackages(program, words, deadline);
     for (const [, path = '', digest = ''] of stdout.matchAll(/^ (\/.*?)(?: ([0-9a-f]{64}|[0-9a-f]{32})?)?$/gm))
       if (isWanted(path)) digests[path] ||= digest;
   }

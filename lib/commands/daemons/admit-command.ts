@@ -1,8 +1,8 @@
 import { registeredParameters } from '../../cluster/state/group';
 import { readClusterStatus } from '../../cluster/state/status';
 import { lockHolder } from '../../host/lock';
-import { isPackageLock } from '../../host/packages';
-import { allProcesses, ancestors, openFiles, programName } from '../../host/programs/processes';
+import { holdsPackageLock } from '../../host/packages';
+import { allProcesses, ancestors, programName } from '../../host/programs/processes';
 import { locks } from '../../host/run-state';
 import { Deadline } from '../../ocf/deadline';
 import { openLog } from '../../ocf/log';
@@ -35,7 +35,7 @@ export async function admitCommand(
 
 /** xCAT's installer, go-xcat, tests xcatd after the package manager has ended. */
 function isInstalling(pid: number): boolean {
-  return programName(pid) === 'go-xcat' || openFiles(pid).some(({ target }) => isPackageLock(target));
+  return programName(pid) === 'go-xcat' || holdsPackageLock(pid);
 }
 
 /** An upgrade of xCAT and xcatha-setup may use this host's own data. They start xcatd through systemd, so it is not their descendant. */

@@ -50,6 +50,8 @@ export interface RunOptions {
   readonly onOutput?: (piece: string) => void;
   /** Aborting it sends SIGTERM to the command. */
   readonly stop?: AbortSignal | undefined;
+  /** At its limit the command gets only SIGTERM, and may go on. It has its own process group, so that a kill of ours spares it too. */
+  readonly mustNotBeKilled?: boolean;
 }
 
 const keptCharacters = 65_536;
@@ -120,7 +122,7 @@ export async function run(program: string, args: readonly string[], options: Run
   const hasEnded = (await waitOneTimeout(running, deadline)) || (await waitWhileHeldUp(running, deadline));
   const timedOut = !hasEnded;
   stop?.removeEventListener('abort', terminate);
-  if (timedOut) sendSignal(child, 'SIGKILL');
+  if (timedOut) sendSignal(child, options.mustNotBeKilled ? 'SIGTERM' : 'SIGKILL');
 
   // With the pipes closed, execa returns what it has read as soon as the process is gone.
   stdout?.destroy();
@@ -155,7 +157,8 @@ function spawnProgram(execa: typeof Execa, program: string, args: readonly strin
       maxBuffer: Number.POSITIVE_INFINITY,
       stripFinalNewline: false,
       cwd: '/',
-      detached: hasSeparateGroups,
+      detached: hasSeparateGroups || options.mustNotBeKilled === true,
+      ...(options.mustNotBeKilled && { forceKillAfterDelay: false }),
       extendEnv: false,
       env: { ...plainEnvironment, ...options.env },
       // execa's types know only the first few descriptors.

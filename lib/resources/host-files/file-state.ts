@@ -15,6 +15,7 @@ import { type Accounts, localAccounts } from '../../host/accounts';
 import { type AclEntries, readAcls } from '../../host/files/acl';
 import { changeStamp, isStampSettled } from '../../host/files/fingerprint';
 import { decodeLossless, onDisk } from '../../host/files/lossless-text';
+import { md5Of } from '../../host/files/package-digest';
 import { realPath } from '../../host/files/path-lookup';
 import { loadState, runRecords, storeState } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
@@ -35,8 +36,8 @@ export interface FileState {
 /** A synclist may name a whole tree of software, which must not fill the shared storage. */
 export const limitBytes = 100 * 1024 * 1024;
 
-export function digestOf(content: string | Buffer, algorithm = 'sha256'): string {
-  return createHash(algorithm).update(content).digest('hex');
+export function digestOf(content: string | Buffer): string {
+  return createHash('sha256').update(content).digest('hex');
 }
 
 export function versionOf(state: FileState | undefined): string {
@@ -121,7 +122,7 @@ export class LocalFiles {
     if (!stats?.isFile() || !reading || stats.size > limitBytes) return false;
     if (digest.length !== 32) return reading.content === digest;
     if (reading.md5 === undefined) {
-      reading.md5 = tryCall(() => digestOf(readBytes(path, stats), 'md5')) ?? '';
+      reading.md5 = tryCall(() => md5Of(readBytes(path, stats))) ?? '';
       this.hasRead = true;
     }
     return reading.md5 === digest;

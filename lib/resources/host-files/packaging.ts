@@ -2,8 +2,8 @@ import { statSync } from 'node:fs';
 import { changeStamp } from '../../host/files/fingerprint';
 import { readLocalBytes } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { isPackageLock, packageDatabases, packagedDigests } from '../../host/packages';
-import { allProcesses, openFiles } from '../../host/programs/processes';
+import { holdsPackageLock, packageDatabases, packagedDigests } from '../../host/packages';
+import { allProcesses } from '../../host/programs/processes';
 import { loadState, runRecords, storeState } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
@@ -70,5 +70,5 @@ async function askPackageManager(paths: readonly string[], deadline: Deadline): 
 
 /** During an upgrade of xCAT, its new files look like edits of the former ones. */
 export function isInstallingPackages(): boolean {
-  return allProcesses().some((pid) => openFiles(pid).some(({ target }) => isPackageLock(target)));
+  return allProcesses().some(holdsPackageLock);
 }

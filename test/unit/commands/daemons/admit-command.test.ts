@@ -67,6 +67,12 @@ for (const lock of ['/var/lib/dpkg/lock', '/var/lib/rpm/.rpm.lock', '/usr/lib/sy
   });
 }
 
+test("genimage does not count as an upgrade of the host, although rpm holds the image's lock", async (t) => {
+  passiveNode(t).systemd.begin('/usr/bin/dnf', 777);
+  openIn(777, '/install/netboot/rocky9/x86_64/compute/rootimg/var/lib/rpm/.rpm.lock');
+  t.match(await refusal('guard', 'xcatd', 'in-xcatd'), 'passive');
+});
+
 test('xcatha-setup may run xcatd on a passive node, but another terminal may run nothing meanwhile', async (t) => {
   passiveNode(t);
   takeLock(locks.setup);
