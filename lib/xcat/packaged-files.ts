@@ -1,9 +1,15 @@
-import { debFiles, type PackagedFile, rpmFiles } from '../host/packages';
+import { debFiles, debLinks, type PackagedFile, type PackagedLink, rpmFiles, rpmLinks } from '../host/packages';
 import type { Deadline } from '../ocf/deadline';
+import { xcatDirectories } from './directories';
 import { thisDistribution } from './distribution';
 
-/** xCAT's own packages, and those of its boot loaders, such as grub2-xcat and xnba-undi. */
+const { install, tftp, programs } = xcatDirectories;
+
+/** xCAT's own packages, and those of its boot loaders, such as ipxe-xcat, grub2-xcat and xnba-undi. */
 export const xcatPackages = /xcat|^xnba/i;
+
+/** The package whose script runs `xcatconfig -u`. */
+export const mainPackage = /^xcat$/i;
 
 /** The files of this node's xCAT packages. @throws Failure as runOk; system errors. */
 export async function xcatPackageFiles(deadline: Deadline): Promise<PackagedFile[]> {
@@ -11,11 +17,23 @@ export async function xcatPackageFiles(deadline: Deadline): Promise<PackagedFile
   return [...debFiles(xcatPackages), ...(isDebian ? [] : await rpmFiles(xcatPackages, deadline))];
 }
 
+/** Their symbolic links. @throws Failure as runOk; system errors. */
+export async function xcatPackageLinks(deadline: Deadline): Promise<PackagedLink[]> {
+  const isDebian = thisDistribution().family === 'debian';
+  return [...debLinks(xcatPackages), ...(isDebian ? [] : await rpmLinks(xcatPackages, deadline))];
+}
+
 /** The packaged files that the packages' scripts copy, and where to. */
 export const scriptCopies: Readonly<Record<string, string>> = {
-  '/opt/xcat/share/xcat/scripts/xHRM': '/install/postscripts/xHRM',
-  '/tftpboot/boot/grub2/powerpc-ieee1275/core.elf': '/tftpboot/boot/grub2/grub2.ppc',
+  [`${programs.path}/share/xcat/scripts/xHRM`]: `${install.path}/postscripts/xHRM`,
+  [`${tftp.path}/boot/grub2/powerpc-ieee1275/core.elf`]: `${tftp.path}/boot/grub2/grub2.ppc`,
 };
 
-/** mknb builds the discovery image of each architecture from a directory in this one. */
-export const genesisDirectory = '/opt/xcat/share/xcat/netboot/genesis';
+/** mknb takes the discovery image of each architecture from a directory in one of these. It prefers the first. */
+export const genesisDirectories = {
+  openEmbedded: `${programs.path}/share/xcat/netboot/genesis-openembedded`,
+  legacy: `${programs.path}/share/xcat/netboot/genesis`,
+} as const;
+
+/** Below the TFTP directory. mknb's scripts allow Secure Boot only if it finds this file. */
+export const secureBootShim = 'xcat/ipxe/x86_64-sb/shimx64.efi';

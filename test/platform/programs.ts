@@ -227,6 +227,7 @@ const services: readonly Package[] = [
       makedhcp: '-a -n',
       makedns: '-n',
       tabdump: '-w',
+      xcatconfig: '-u',
     },
   },
   {

@@ -20,7 +20,20 @@ export async function fillFirstTables(database: Database, facts: InstallationFac
   await database.put('postscripts', { node: 'service' }, { postscripts: 'servicenode' });
   await database.put('policy', { priority: '1' }, { name: 'root', rule: 'allow' });
   await database.put('policy', { priority: '1.2' }, { name: facts.hostname, rule: 'trusted' });
-  for (const [priority, command] of openCommands) {
+  await openCommandsFor(database, openCommands);
+}
+
+/** Writes the rows that each upgrade sets again. */
+export async function migrateTables(database: Database): Promise<void> {
+  const later = ['remoteimmsetup', 'lsxcatd', 'litefile', 'litetree', 'getadapter'];
+  await openCommandsFor(
+    database,
+    openCommands.filter(([, command]) => later.includes(command)),
+  );
+}
+
+async function openCommandsFor(database: Database, rules: readonly (readonly [string, string])[]): Promise<void> {
+  for (const [priority, command] of rules) {
     await database.put('policy', { priority }, { commands: command, rule: 'allow' });
   }
 }

@@ -7,7 +7,7 @@ import { unitOf } from '../services/unit-names';
 import { domainName, localAddresses, resolve, shortHostname } from '../system/addresses';
 import { run } from '../system/run';
 import { makeCredentials } from './credentials';
-import { fillFirstTables, type InstallationFacts } from './first-tables';
+import { fillFirstTables, type InstallationFacts, migrateTables } from './first-tables';
 import { makeHostKeys, makeRootKey } from './ssh-keys';
 
 const APACHE_CONFIGURATION = '/etc/apache2/conf-enabled';
@@ -16,7 +16,7 @@ const POSTSCRIPTS = ['xcatdsklspost', 'syslog', 'remoteshell', 'syncfiles', 'oth
 
 const usage = `xCAT double: stands in for xCAT in tests.
 Usage: xcatconfig -i   first configuration of this management node
-       xcatconfig -u   what an update of the packages does: what is missing is made, xcatd restarted
+       xcatconfig -u   what an update of the packages does: what is missing is made, tables migrated, xcatd restarted
        xcatconfig -c   a new authority and new certificates, xcatd restarted`;
 
 /** `xcatconfig -i | -u | -c`. Returns the exit code. */
@@ -58,6 +58,11 @@ async function update(): Promise<number> {
     for (const verb of ['restart', 'enable']) await systemctl(verb, unitOf('nfs'));
     await run('exportfs', ['-a']);
   }
+  const database = openDatabase();
+  // The real one, too, goes on without its database.
+  await migrateTables(database)
+    .catch((error: Error) => console.error(`Could not update the policy table: ${error.message}`))
+    .finally(() => database.close());
   await systemctl('restart', 'xcatd');
   return 0;
 }
@@ -107,7 +112,12 @@ function readExports(): string {
 function addExports(): boolean {
   const missing = ['/tftpboot', '/install'].filter((path) => !new RegExp(`^${path} `, 'm').test(readExports()));
   for (const directory of missing) {
-    appendFileSync('/etc/exports', `${directory} *(rw,no_root_squash,sync,no_subtree_check,insecure)\n`);
+    try {
+      appendFileSync('/etc/exports', `${directory} *(rw,no_root_squash,sync,no_subtree_check,insecure)\n`);
+    } catch {
+      console.error('Could not write /etc/exports');
+      return false;
+    }
     console.log(`Added ${directory} to the /etc/exports file.`);
   }
   return missing.length > 0;

@@ -28,6 +28,7 @@ import { catalogue, type ServiceName, serviceNames } from '../catalogue';
 import { fixLogrotateRule } from '../console-logs';
 import { reloadConserverIfChanged, saveConsoleServer } from '../consoles';
 import { makeTimeConfigPermanent, revertTimeConfig, saveTimeConfig, timeConfigFiles } from '../ntp/time-config';
+import { recordName as packageRecordName } from '../packaged-files/record';
 import { saveRefreshedSite } from '../started-services';
 import { flushHookFile, removeFlushHook } from '../xcatd/flush-hook';
 import { recordInitialOwners, saveServiceFiles } from './record';
@@ -88,6 +89,15 @@ export const savedFiles: readonly RoleFile[] = [
     what: 'the flush hook',
     paths: [flushHookFile],
     restoreOwn: { after: 'xcatd', run: ({ deadline }) => removeFlushHook(deadline) },
+  },
+  // Before the site table, whose record shows that a backup has brought its own saved state.
+  {
+    what: "the list of xCAT's packages",
+    async saveInitial(_site, savedState, fitsTables) {
+      if (!fitsTables && (await savedState.read(siteRecordName)) !== undefined) return;
+      await (await import('../packaged-files/update.js')).recordInitialPackages(savedState);
+    },
+    records: [packageRecordName],
   },
   {
     what: 'names in /etc/hosts',

@@ -9,8 +9,10 @@ export interface RecordedPackage {
   readonly version: string;
   /** As in PackagedFile. */
   readonly built: number;
-  /** By shared path. */
+  /** Of its regular files, by shared path. */
   readonly digests: Readonly<Record<string, string>>;
+  /** The targets of its symbolic links, by shared path. Undefined if 0.13.0 or an earlier release wrote this, which installed none. */
+  readonly links?: Readonly<Record<string, string>>;
 }
 
 export interface PackageRecord {
@@ -21,6 +23,8 @@ export interface PackageRecord {
 }
 
 export const recordName = 'packaged-files';
+/** The record with the `version` of xCAT to which the shared tables have been migrated. */
+export const migrationRecordName = 'migrated-tables';
 
 /** @throws Failure `storage-*`. */
 export async function readPackageRecord(savedState: SavedState): Promise<PackageRecord | undefined> {
@@ -29,10 +33,11 @@ export async function readPackageRecord(savedState: SavedState): Promise<Package
     | undefined;
 }
 
+/** Raise it when an update comes to do more, so that each host compares its packages again. */
+const stampFormat = 2;
+
 /** Changes when any package is installed on this host. Empty without a package manager. Throws system errors. */
 export function packagesStamp(): string {
-  return packageDatabases
-    .flatMap((path) => statSync(path, { throwIfNoEntry: false }) ?? [])
-    .map(changeStamp)
-    .join();
+  const databases = packageDatabases.flatMap((path) => statSync(path, { throwIfNoEntry: false }) ?? []);
+  return databases.length === 0 ? '' : [stampFormat, ...databases.map(changeStamp)].join();
 }

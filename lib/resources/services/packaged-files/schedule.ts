@@ -12,8 +12,8 @@ import { xcatdUnit } from '../../../xcat/layout';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import { packagesStamp, readPackageRecord } from './record';
 
-// When update.ts runs. A start runs it before xcatd, without mknb, which takes minutes. The compare timer of the active node starts a unit
-// for whatever remains.
+// When update.ts runs. A start runs it before xcatd, without xcatconfig and mknb, which would prolong the outage. The compare timer of
+// the active node starts a unit for whatever remains.
 
 const unit = 'xcatha-packages';
 const limitMs = { start: 30_000, unit: 3600_000 };
@@ -74,12 +74,12 @@ export async function updateInBackground(deadline: Deadline): Promise<void> {
 }
 
 /** The main function of the child process, and of the unit. Never throws. */
-export async function updateMain(withImages: boolean, say: (line: string) => void): Promise<void> {
+export async function updateMain(withScripts: boolean, say: (line: string) => void): Promise<void> {
   process.umask(0o022);
   const began = uptimeSeconds();
   const update = async () => {
     const savedState = await openSavedState(undefined, Deadline.in(limitMs.unit));
-    return savedState ? (await import('./update.js')).updateSharedFiles(savedState, withImages, say) : [];
+    return savedState ? (await import('./update.js')).updateSharedFiles(savedState, withScripts, say) : [];
   };
   const problems = await update().catch((error: unknown) => [errorText(error)]);
   if (problems.length === 0) return recordAttempt({});
@@ -93,7 +93,7 @@ export async function updateProblem(node: string | undefined, deadline: Deadline
   const text = node && (await readAttribute(nodeAttributes.packagedFiles, deadline)).get(node);
   if (!text) return undefined;
   return warning(
-    `the shared files are older than xCAT's packages on ${node}: ${Buffer.from(text, 'base64url').toString()}`,
+    `the shared data is older than xCAT's packages on ${node}: ${Buffer.from(text, 'base64url').toString()}`,
     `repair the cause; ${node} tries again by itself`,
   );
 }

@@ -1,80 +1,116 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { isBelow } from '../../../host/files/paths';
-import { isNewerThan, packageVersions } from '../../../host/package-versions';
-import type { PackagedFile } from '../../../host/packages';
-import { type FileTree, localFile, runWithLocalTrees } from '../../../host/storage/local-tree';
+import { isNewerThan } from '../../../host/package-versions';
 import type { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
-import { attachedPaths, dataSetInUse } from '../../../xcat/attached-data';
-import { bootFileDirs, recordsDirectory } from '../../../xcat/layout';
-import { scriptCopies, xcatPackageFiles, xcatPackages } from '../../../xcat/packaged-files';
+import { dataSetInUse } from '../../../xcat/attached-data';
+import { recordsDirectory } from '../../../xcat/layout';
+import { mainPackage } from '../../../xcat/packaged-files';
+import { isInstallingPackages } from '../../host-files/packaging';
 import type { SavedState } from '../../saved-state/saved-state';
-import { imagesToRebuild, rebuildImage } from './genesis';
-import { packagesStamp, type RecordedPackage, readPackageRecord, recordName } from './record';
+import { imagesToRebuild, missedImages, rebuildImage } from './genesis';
+import { type HostPackage, toRecord, withHostPackages } from './host-packages';
+import { areTablesOlder, migrateTables } from './migration';
+import { type PackageRecord, packagesStamp, readPackageRecord, recordName } from './record';
 import { FileChanges } from './shared-files';
-import { applyUpgrade, hasReplacedNewer, outdatedBefore, type Upgrade } from './upgrade';
+import { applyUpgrade, hasReplacedNewer, supplyLinks, type Upgrade } from './upgrade';
 
-// A package that is upgraded on a passive node writes to that node's own /install and /tftpboot. This repeats the upgrade on the shared
-// ones. It accesses the shared storage directly, so an agent must run it in a child process.
+// A package that is upgraded on a passive node writes to that node's own /install, /tftpboot and tables. This repeats the upgrade on the
+// shared ones. It accesses the shared storage directly, so an agent must run it in a child process.
 
-/** Returns what could not be done. Without `withImages`, it leaves what needs mknb to a later call. @throws Failure; system errors. */
+/** A package whose files are in place. It is recorded when the work of its scripts has been done too. */
+interface Copied {
+  readonly upgrade: Upgrade;
+  /** Those whose discovery image must be rebuilt. */
+  readonly architectures: readonly string[];
+  readonly needsMigration?: boolean;
+}
+
+/** One run of the update. */
+interface Update {
+  readonly savedState: SavedState;
+  readonly say: (line: string) => void;
+  /** What could not be done. */
+  readonly problems: string[];
+}
+
+/** For the first set-up: whatever the shared paths hold now is the site's. @throws Failure; system errors. */
+export async function recordInitialPackages(savedState: SavedState): Promise<void> {
+  const stamp = packagesStamp();
+  const entries = await withHostPackages(savedState.deadline, async (packages) =>
+    packages.map((one) => [one.name, toRecord(one)]),
+  );
+  await savedState.write(recordName, { packages: Object.fromEntries(entries), stamps: [stamp] });
+}
+
+/**
+ * Returns what could not be done. Without `withScripts`, it leaves xcatconfig and mknb to a later call, because they take long and need
+ * xcatd's tables. @throws Failure; system errors.
+ */
 export async function updateSharedFiles(
   savedState: SavedState,
-  withImages: boolean,
+  withScripts: boolean,
   say: (line: string) => void,
 ): Promise<string[]> {
-  const { directory, deadline } = savedState;
+  const update: Update = { savedState, say, problems: [] };
+  const { problems } = update;
   const stamp = packagesStamp();
   const record = await readPackageRecord(savedState);
+  const { copied, main } = await withHostPackages(savedState.deadline, async (all, owned) => ({
+    copied: await copyPackages(all, owned, record, update),
+    main: all.find(({ name }) => mainPackage.test(name)),
+  }));
+
+  const needsMigration = copied.some((one) => one.needsMigration) || (await areTablesOlder(savedState));
+  const isMigrated = !needsMigration || (withScripts && (await migrate(main, update)));
+  const rebuilt = withScripts ? await rebuildImages(copied, update) : [];
+
+  const done = copied.filter(
+    (one) => (isMigrated || !one.needsMigration) && one.architectures.every((name) => rebuilt.includes(name)),
+  );
   const packages = { ...record?.packages };
-  const allFiles = await xcatPackageFiles(deadline);
-  const owned = new Set(allFiles.map(({ path }) => path));
-  const keptAs = (name: string) => new FileChanges(join(recordsDirectory(directory), 'kept', name), say);
-  const problems: string[] = [];
-  // A package is recorded when all of its images have been rebuilt.
-  const waiting: { upgrade: Upgrade; architectures: string[] }[] = [];
-
-  const attachments = attachedPaths().filter(({ path }) => bootFileDirs.includes(path));
-  await runWithLocalTrees(attachments, async (trees) => {
-    for (const one of await packageVersions(xcatPackages, deadline)) {
-      const files = allFiles.filter((file) => file.package === one.name);
-      const upgrade = { ...one, ...contentOf(files, trees), former: packages[one.name] };
-      if (await isNewer(upgrade, deadline)) {
-        const errors = applyUpgrade(upgrade, owned, keptAs(`${one.name}-${one.version}`));
-        const madeAfter = upgrade.former ? undefined : outdatedBefore(upgrade, true);
-        if (errors.length === 0) waiting.push({ upgrade, architectures: imagesToRebuild(files, madeAfter) });
-        problems.push(...errors);
-      } else if (hasReplacedNewer(upgrade)) {
-        waiting.push({ upgrade, architectures: [] });
-      }
-    }
-  });
-
-  const rebuilt = new Set<string>();
-  for (const architecture of new Set(withImages ? waiting.flatMap((one) => one.architectures) : [])) {
-    const times = waiting.flatMap((one) => (one.architectures.includes(architecture) ? one.upgrade.installed : []));
-    await rebuildImage(architecture, Math.max(...times), keptAs('genesis'), deadline).then(
-      () => rebuilt.add(architecture),
-      (error: unknown) => problems.push(`mknb ${architecture}: ${errorText(error)}`),
-    );
-  }
-
-  const done = waiting.filter(({ architectures }) => architectures.every((one) => rebuilt.has(one)));
   for (const { upgrade } of done) packages[upgrade.name] = toRecord(upgrade);
   const isSame = isDeepStrictEqual(packages, record?.packages ?? {});
   const others = record && isSame ? record.stamps.slice(-20) : [];
-  const stamps = problems.length === 0 && done.length === waiting.length ? [...others, stamp] : others;
+  const isComplete = problems.length === 0 && isMigrated && done.length === copied.length;
   // mknb may have outlasted a stop. A stamp only saves time, so failing to write one is no problem.
   if (dataSetInUse())
     await savedState
-      .write(recordName, { packages, stamps })
+      .write(recordName, { packages, stamps: isComplete ? [...others, stamp] : others })
       .catch((error: unknown) => isSame || problems.push(errorText(error)));
   return problems;
 }
 
-function toRecord({ version, built, digests }: Upgrade): RecordedPackage {
-  return { version, built, digests };
+function changesKeptAs(name: string, { savedState, say }: Update): FileChanges {
+  return new FileChanges(join(recordsDirectory(savedState.directory), 'kept', name), say);
+}
+
+/** Installs the files and links of each package that has something to add. */
+async function copyPackages(
+  all: readonly HostPackage[],
+  owned: ReadonlySet<string>,
+  record: PackageRecord | undefined,
+  update: Update,
+): Promise<Copied[]> {
+  const copied: Copied[] = [];
+  for (const one of all) {
+    const former = record?.packages[one.name];
+    const upgrade: Upgrade = { ...one, former, isAdded: record !== undefined && !former };
+    const changes = changesKeptAs(`${one.name}-${one.version}`, update);
+    const finish = (errors: readonly string[], architectures: readonly string[], needsMigration = false) => {
+      if (errors.length === 0) copied.push({ upgrade, architectures, needsMigration });
+      update.problems.push(...errors);
+    };
+    if (await isNewer(upgrade, update.savedState.deadline)) {
+      const needsMigration = mainPackage.test(one.name) && former !== undefined && former.version !== one.version;
+      finish(applyUpgrade(upgrade, owned, changes), imagesToRebuild(upgrade, needsMigration), needsMigration);
+    } else if (former?.version === one.version && !former.links) {
+      finish(supplyLinks(upgrade, changes), missedImages(upgrade));
+    } else if (hasReplacedNewer(upgrade)) {
+      finish([], []);
+    }
+  }
+  return copied;
 }
 
 async function isNewer(upgrade: Upgrade, deadline: Deadline): Promise<boolean> {
@@ -83,15 +119,28 @@ async function isNewer(upgrade: Upgrade, deadline: Deadline): Promise<boolean> {
   return version === former.version ? built > former.built : isNewerThan(upgrade, former.version, deadline);
 }
 
-/** What a package puts into the shared paths, with the copies that scripts make. `trees` has this host's own content of those paths. */
-function contentOf(files: readonly PackagedFile[], trees: ReadonlyMap<string, FileTree>) {
-  const digests: Record<string, string> = {};
-  const sources: Record<string, string> = {};
-  for (const { path, digest } of files) {
-    for (const target of [path, scriptCopies[path] ?? ''].filter((one) => isBelow(one, [...trees.keys()]))) {
-      digests[target] = digest;
-      sources[target] = localFile(path, trees);
-    }
+/** Returns whether the tables have been migrated. While packages are being installed, xCAT's files may be of two releases. */
+async function migrate(main: HostPackage | undefined, { savedState, say, problems }: Update): Promise<boolean> {
+  if (isInstallingPackages()) return false;
+  try {
+    await migrateTables(main, savedState, say);
+    return true;
+  } catch (error) {
+    problems.push(`migration of the tables by xcatconfig: ${errorText(error)}`);
+    return false;
   }
-  return { digests, sources, built: files.reduce((latest, { built }) => Math.max(latest, built), 0) };
+}
+
+/** Returns the architectures whose images have been rebuilt. */
+async function rebuildImages(copied: readonly Copied[], update: Update): Promise<string[]> {
+  const rebuilt: string[] = [];
+  for (const architecture of new Set(copied.flatMap((one) => one.architectures))) {
+    const times = copied.flatMap((one) => (one.architectures.includes(architecture) ? one.upgrade.installed : []));
+    const changes = changesKeptAs('genesis', update);
+    await rebuildImage(architecture, Math.max(...times), changes, update.savedState.deadline).then(
+      () => rebuilt.push(architecture),
+      (error: unknown) => update.problems.push(`mknb ${architecture}: ${errorText(error)}`),
+    );
+  }
+  return rebuilt;
 }
