@@ -1,4 +1,5 @@
 import { lstatSync, readdirSync, rmSync, type Stats } from 'node:fs';
+import { relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { replaceFile } from '../../host/files/atomic-file';
 import { tryParseJson } from '../../host/files/json';
@@ -10,8 +11,10 @@ import { type FileTree, fileTreeAt, localFile, runWithLocalTrees } from '../../h
 import type { Deadline } from '../../ocf/deadline';
 import { errnoName, tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
+import { xcatDirectories } from '../../xcat/directories';
 import { bootFileDirs } from '../../xcat/layout';
-import { xcatPackageFiles } from '../../xcat/packaged-files';
+import { isNetworkScript } from '../../xcat/loaders';
+import { xcatPackageFiles, xcatPackageLinks } from '../../xcat/packaged-files';
 import { loadCached, saveCached } from '../cache';
 import { globMatcher } from './compared-paths';
 import type { PassiveWrites } from './listing';
@@ -28,14 +31,19 @@ const namedLimit = 5;
 /** A pass over millions of files takes long, so each run also spends this much on the top directories, where most writes are. */
 const topMs = 15;
 
+const install = xcatDirectories.install.path;
+const tftp = xcatDirectories.tftp.path;
+
 /** What xCAT's packages generate when they are installed. It has this host's keys and addresses, and must not replace the shared files. */
 const hasGeneratedName = globMatcher([
-  ...['_ssh', '_xcat', 'hostkeys', 'ca', 'xHRM'].map((name) => `/install/postscripts/${name}`),
-  ...['xcat/genesis.*', 'xcat/xnba/nets', 'pxelinux.cfg/p', 'pxelinux.0'].map((name) => `/tftpboot/${name}`),
-  ...['grub2.ppc*', 'powerpc-ieee1275'].map((name) => `/tftpboot/boot/grub2/${name}`),
+  ...['_ssh', '_xcat', 'hostkeys', 'ca', 'xHRM'].map((name) => `${install}/postscripts/${name}`),
+  ...['xcat/genesis.*', 'pxelinux.0'].map((name) => `${tftp}/${name}`),
+  ...['grub2.ppc*', 'powerpc-ieee1275'].map((name) => `${tftp}/boot/grub2/${name}`),
 ]);
-/** mknb names the boot file of a network after its address in hexadecimal. */
-const networkBootFile = /^\/tftpboot\/(pxelinux\.cfg|etc)\/[0-9a-f]{1,8}$/i;
+
+function isGenerated(path: string): boolean {
+  return hasGeneratedName(path) || (isBelow(path, [tftp]) && isNetworkScript(relative(tftp, path)));
+}
 
 interface Progress {
   /** The directories that this pass has yet to search. */
@@ -99,7 +107,7 @@ export function passiveWrites(): readonly string[] {
 /** Searches for this run's slice of time, and drops the earlier findings that are gone or no longer count. */
 async function continueSearch(former: Progress, search: Search, deadline: Deadline): Promise<Progress> {
   const tops = Object.keys(search.since);
-  const isCurrent = (path: string) => isBelow(path, tops) && !search.isIgnored(path);
+  const isCurrent = (path: string) => isBelow(path, tops) && !search.isIgnored(path) && !isGenerated(path);
   const isNewPass = former.queue.length === 0;
   const queue = (isNewPass ? tops : former.queue).filter(isCurrent);
   const nearTop = isNewPass
@@ -133,13 +141,17 @@ export function resetPassiveWrites(): void {
   rmSync(sinceFile, { force: true });
 }
 
-/** The files of xCAT's packages, each with the time when its package was built. */
+/** The files and links of xCAT's packages, each with the latest time that it has until somebody changes it. */
 async function packageBuildTimes(deadline: Deadline): Promise<[string, number][]> {
   const former = loadCached<CachedResult<[string, number][]>>('package-times');
   const current = await cacheResult(former, [], async (inputs) => {
     for (const path of packageDatabases) inputs.watch(path);
-    const files = (await xcatPackageFiles(deadline)).filter(({ path }) => isBelow(path, bootFileDirs));
-    return files.map(({ path, built }): [string, number] => [path, built]);
+    const files = (await xcatPackageFiles(deadline)).map(({ path, built }): [string, number] => [path, built]);
+    const links = (await xcatPackageLinks(deadline)).map(({ path, latestTime }): [string, number] => [
+      path,
+      latestTime,
+    ]);
+    return [...files, ...links].filter(([path]) => isBelow(path, bootFileDirs));
   });
   if (current !== former) await saveCached('package-times', current);
   return current.value;
@@ -159,7 +171,7 @@ function searchSome(queue: string[], search: Search, take: 'pop' | 'shift') {
   const visit = (place: string): void => {
     const after = since[tops.find((top) => isBelow(place, [top])) ?? ''] ?? 0;
     for (const [path, stats] of directoriesAndWrites(place, localFile(place, trees), after, foreign)) {
-      if (isIgnored(path) || hasGeneratedName(path) || networkBootFile.test(path)) continue;
+      if (isIgnored(path) || isGenerated(path)) continue;
       if (stats.isDirectory()) queue.push(path);
       else written.push(path);
     }

@@ -1,6 +1,7 @@
 import {
   chmodSync,
   existsSync,
+  lutimesSync,
   mkdirSync,
   readFileSync,
   renameSync,
@@ -86,15 +87,31 @@ test("files from xCAT's packages, and mode changes, are not reported", async (t)
   t.equal((await search()).count, 0);
 });
 
+test("a package's link is not reported, until somebody replaces it", async (t) => {
+  const search = passiveNode(t);
+  symlinkSync('syslog', '/install/postscripts/logging');
+  writeFileSync('/var/lib/dpkg/info/xcat.list', '/install\n/install/postscripts\n/install/postscripts/logging\n');
+  t.equal((await search()).count, 0);
+  const later = Date.now() / 1000 + 60;
+  lutimesSync('/install/postscripts/logging', later, later);
+  t.strictSame((await search(minute(), '/elsewhere')).files, ['/install/postscripts/logging']);
+});
+
 test("a boot file that is written by hand is reported, unlike those of mknb and grub2's package", async (t) => {
   const search = passiveNode(t, ['/tftpboot']);
-  const byHand = ['boot/grub2/grub2.x86_64', 'etc/yaboot.conf', 'pxelinux.cfg/default'];
+  const byHand = ['boot/grub2/grub2.x86_64', 'etc/yaboot.conf', 'pxelinux.cfg/default', 'xcat/ipxe/nodes/cn1'];
   for (const name of [
     ...byHand,
     'boot/grub2/grub2.ppc',
     'etc/0a58',
     'pxelinux.cfg/0A58',
     'pxelinux.cfg/p/10.88.0.0_16',
+    'pxelinux.cfg/s390x/10.88.0.0_16',
+    'boot/grub2/grub.cfg-0A58',
+    'xcat/genesis.exact-arch.x86_64',
+    'xcat/ipxe/nets/10.88.0.0_16.uefi',
+    'xcat/ipxe/nets/2001:db8:89::_64',
+    'xcat/xnba/nets/10.88.0.0_16.elilo',
   ]) {
     mkdirSync(dirname(`/tftpboot/${name}`), { recursive: true });
     writeFileSync(`/tftpboot/${name}`, '');
