@@ -50,6 +50,7 @@ import { hostsInCib, localPacemakerRelease, queryCluster } from './facts/cluster
 import { competingMounts } from './facts/competing-mounts';
 import { filesWithAddress } from './facts/config-search';
 import { clientsWithoutAccess, findUnsharedFiles, queryDatabase, serverIncompatibility } from './facts/database';
+import { withFormerServers } from './facts/former-servers';
 import { hostnameFacts, localFreeSpace, timeFacts } from './facts/host';
 import { clusterAddresses, nodeAddresses, readAddressing } from './facts/host-addresses';
 import { savedOrLocalSite } from './facts/local-xcat';
@@ -312,12 +313,12 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       const nodes = await locateServiceNodes(virtual, afterXcatd(deadline));
       return Promise.all(nodes.map((node) => askServiceNode(node, xcatdPort, virtual)));
     }),
-    /** The boot files that name a single host. */
+    /** The boot files that name a single host, or a former address. */
     bootFiles: listOnActive(async (own) => {
       const shared = own.attachments.map(({ path }) => path);
-      const paths = bootFilePaths(valueOrSkip(await tables()), shared);
-      const { exchange } = valueOrSkip(await addressing());
-      return findBootFiles(paths, exchange, afterXcatd(deadline));
+      const rows = valueOrSkip(await tables());
+      const { exchange } = await withFormerServers(valueOrSkip(await addressing()), rows, shared, afterXcatd(deadline));
+      return findBootFiles(bootFilePaths(rows, shared), exchange, afterXcatd(deadline));
     }),
     deadAddresses: listOnActive(async (own) => {
       const cib = await knownCib();

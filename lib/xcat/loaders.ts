@@ -76,7 +76,15 @@ export const loaders: readonly Loader[] = [
 /** The values of noderes.netboot that xcatha knows. */
 export const bootMethods: readonly string[] = loaders.flatMap(({ methods }) => methods);
 
+/** Whether a node's boot files are understood. Without a method, nodeset writes none. */
+export function isKnownBootMethod(netboot: string): boolean {
+  return netboot === '' || bootMethods.includes(netboot);
+}
+
 export const loaderDirectories: readonly string[] = loaders.flatMap(({ directory }) => directory ?? []);
+
+/** Here nodeset writes the nodes' precreated postscripts, which no loader reads. */
+export const postscriptsDirectory = 'mypostscripts';
 
 export const networkScriptDirectories: readonly string[] = loaders.flatMap(({ networks = [] }) => networks);
 

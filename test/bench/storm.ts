@@ -23,12 +23,12 @@ const freeAddresses = Array.from({ length: 220 }, (_, index) => `10.88.0.${index
   (address) => !takenAddresses.includes(address),
 );
 
-/** Every second node boots with pxelinux, all by tftp; the others with xNBA, by http. */
+/** Every second node boots with pxelinux, all by tftp; the others with iPXE, by http. */
 const stormNodes = freeAddresses.slice(0, 200).map((address, index) => ({
   name: `n${index + 1}`,
   address,
   mac: `52:54:00:00:01:${index.toString(16).padStart(2, '0')}`,
-  netboot: index % 2 === 0 ? 'xnba' : 'pxe',
+  netboot: index % 2 === 0 ? 'ipxe' : 'pxe',
 }));
 
 /** A file that fits into the client's socket buffer would be sent at once, however slowly the client reads. */
@@ -62,7 +62,7 @@ export async function defineStormNodes(site: Site): Promise<void> {
   await defineImage(site, node);
   await defineImage(site, node, httpImage);
   await provision(site, node, 'compute');
-  const byHttp = stormNodes.filter(({ netboot }) => netboot === 'xnba').map(({ name }) => name);
+  const byHttp = stormNodes.filter(({ netboot }) => netboot === 'ipxe').map(({ name }) => name);
   await site.xcat(node, 'nodeset', byHttp.join(), `osimage=${httpImage.name}`);
   await node.writeFile(`/tftpboot/${probeFile}`, 'x\n');
 }

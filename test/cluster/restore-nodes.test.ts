@@ -7,7 +7,7 @@ import { backUp, printedCommands, restoreTables } from './support/table-steps';
 
 // Nodes that were being installed at the time of a backup have held data ever since. No restore installs them again.
 
-const loaders = { store1: 'xnba', store2: 'pxe', store3: 'grub2', raid1: 'xnba', later1: 'xnba', light1: 'xnba' };
+const loaders = { store1: 'ipxe', store2: 'pxe', store3: 'grub2', raid1: 'xnba', later1: 'xnba', light1: 'ipxe' };
 const definition = 'runcmd=bmcsetup,osimage=disk';
 const install = 'install rhels8.6-x86_64-store';
 
@@ -53,10 +53,10 @@ test('a restore erases no compute node', async (t) => {
     )
       .split('\n')
       .filter(Boolean);
-  const diskless = () => type(active, 'cat /tftpboot/xcat/xnba/nodes/light1 /tftpboot/xcat/xnba/nodes/light1.uefi');
+  const diskless = () => type(active, 'cat /tftpboot/xcat/ipxe/nodes/light1 /tftpboot/xcat/ipxe/nodes/light1.uefi');
   const referrals = () => type(active, "cat /var/lib/dhcp*/dhcpd.leases | grep -B3 'supersede.*PXEClient' || true");
   const armed = { states: await states(), files: await armedFiles(), diskless: await diskless() };
-  t.match(armed.files.join(' '), /grub\.cfg-0A58.*pxelinux\.cfg\/0A58.*raid1 .*store1\.uefi/);
+  t.match(armed.files.join(' '), /grub\.cfg-0A58.*pxelinux\.cfg\/0A58.*store1\.uefi.*raid1 /);
   await xcat(windowsNode);
   t.comment(await referrals());
   await xcat('chtab key=__SEQDiscover site.value=noderange=new1,osimage=disk');

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
@@ -26,6 +27,8 @@ import type { Site } from './support/site';
 const backup = ['xcatha-setup', 'backup', backups];
 const restore = ['xcatha-setup', 'restore', backups, '--yes'];
 const bootFile = '/tftpboot/xcat/xnba/nodes/cn1';
+/** Its node is being installed at the time of the backup. */
+const ipxeBootFile = '/tftpboot/xcat/ipxe/nodes/cn8';
 const oldBootFile = '/tftpboot/xcat/xnba/nodes/cn9.uefi';
 /** Without the time of the last cleanup, which Pacemaker writes there itself. */
 const readCib = 'cibadmin -Q -o configuration | grep -v last-lrm-refresh';
@@ -55,6 +58,11 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
   const before: SiteData = await createSiteData(site, mn1);
   await mn1.writeFile('/srv/site/state', 'of the site\n');
   for (const file of [bootFile, `${bootFile}.uefi`]) await mn1.writeFile(file, '#!gpxe\n#boot\nexit\n');
+  await mn1.run(['mkdir', '-p', dirname(ipxeBootFile)]);
+  await mn1.writeFile(
+    ipxeBootFile,
+    '#!gpxe\n#install rhels9-x86_64-compute\nimgfetch -n kernel http://xcatmn/vmlinuz\n',
+  );
   const listing = (node: LabNode) => type(node, `ls -A ${backups}`);
 
   await t.test('a backup is complete or absent', async (t) => {
@@ -187,6 +195,7 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
     t.equal(await active.readFile('/srv/site/state'), 'of the site\n', 'a path of --share');
     t.match(await active.readFile(bootFile), '#boot', 'an installed node still boots from its disk');
     t.equal((await active.exec(['test', '-e', oldBootFile])).code, 1, 'and no old file reinstalls one');
+    t.equal(await active.readFile(ipxeBootFile), '#!gpxe\n#boot\nexit\n', 'nor is an installation repeated');
     const settings = (text: string) => text.match(/<(nvpair|primitive|rsc_\w+) .*/g);
     t.same(settings(await type(mn2, readCib)), settings(configuration));
     t.match(await type(mn2, 'xcatha-setup'), /nothing to do/);

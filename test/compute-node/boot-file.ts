@@ -11,7 +11,7 @@ export function withNextServer(text: string, nextServer: string): string {
   return text.replace(/\$\{next-server\}/g, nextServer);
 }
 
-/** Reads a script for xNBA or iPXE, as nodeset writes it for netboot=xnba. */
+/** Reads a script for xNBA or iPXE, as nodeset writes it for netboot=xnba and ipxe. */
 export function readIpxeScript(text: string): BootEntry {
   const files = [...text.matchAll(/^\s*imgfetch\b.* (\S+)\s*$/gm)].map(([, url = '']) => url);
   return { files, parameters: parametersOf(/^\s*imgargs kernel (.*)/m.exec(text)?.[1]) };

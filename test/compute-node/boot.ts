@@ -64,11 +64,11 @@ class BootingNode {
   }
 
   async run(): Promise<undefined> {
-    await this.#askDhcp('firmware', 'iPXE');
+    await this.#askDhcp('firmware', { userClass: 'iPXE' });
     const loader = this.lease.bootFile;
     await this.#download('boot loader', loader);
     await this.#pause();
-    const { files, parameters } = await (loader.includes('pxelinux') ? this.#runPxelinux() : this.#runXnba());
+    const { files, parameters } = await (loader.includes('pxelinux') ? this.#runPxelinux() : this.#runIpxe(loader));
     if (files.length === 0) throw new Error('it names no kernel');
     for (const [index, file] of files.entries())
       await this.#download(index === 0 ? 'kernel' : 'initrd', file, this.order.transferMs);
@@ -84,8 +84,8 @@ class BootingNode {
     await this.#report(parameters, 'booted');
   }
 
-  async #runXnba(): Promise<BootEntry> {
-    await this.#askDhcp('boot loader', 'xNBA');
+  async #runIpxe(loader: string): Promise<BootEntry> {
+    await this.#askDhcp('boot loader', { userClass: loader.includes('xnba') ? 'xNBA' : 'iPXE', reportsFeatures: true });
     const { bootFile, nextServer } = this.lease;
     const script = await this.#download('boot file', withNextServer(bootFile, nextServer));
     return readIpxeScript(withNextServer(script.toString(), nextServer));
@@ -102,10 +102,10 @@ class BootingNode {
     throw new Error('there is none for this node');
   }
 
-  async #askDhcp(who: string, userClass?: DhcpClient['userClass']): Promise<void> {
+  async #askDhcp(who: string, ipxe?: Pick<DhcpClient, 'userClass' | 'reportsFeatures'>): Promise<void> {
     this.step = `DHCP of the ${who}`;
-    const client = userClass
-      ? { userClass, discoverTimeouts: retry.ipxeDiscover, requestTimeouts: retry.ipxePacket }
+    const client = ipxe
+      ? { ...ipxe, discoverTimeouts: retry.ipxeDiscover, requestTimeouts: retry.ipxePacket }
       : { discoverTimeouts: retry.dhclient, requestTimeouts: retry.dhclient };
     this.lease = await this.card.dhcp.lease({ mac: this.order.mac, ...client });
     await this.card.configure(this.lease);

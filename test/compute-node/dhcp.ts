@@ -21,6 +21,8 @@ export interface DhcpClient {
   readonly mac: string;
   /** Of firmware; an operating system sends none. */
   readonly userClass?: 'iPXE' | 'xNBA';
+  /** Whether it reports that it can fetch a kernel by http. DHCP tells xCAT's iPXE from the firmware by that. */
+  readonly reportsFeatures?: boolean;
   readonly discoverTimeouts: readonly number[];
   readonly requestTimeouts: readonly number[];
 }
@@ -42,8 +44,10 @@ const option = {
   bootFile: 67,
   userClass: 77,
   architecture: 93,
+  ipxeFeatures: 175,
   end: 255,
 };
+const ipxeFeatures = { http: 19, bzimage: 24, pxe: 33 };
 const offset = { id: 4, flags: 10, address: 16, nextServer: 20, mac: 28, bootFile: 108, cookie: 236, options: 240 };
 const cookie = 0x63825363;
 const broadcastFlag = 0x8000;
@@ -103,7 +107,7 @@ export class DhcpPort {
   }
 }
 
-function encode({ mac, userClass }: DhcpClient, id: number, options: readonly Option[]): Buffer {
+function encode({ mac, userClass, reportsFeatures }: DhcpClient, id: number, options: readonly Option[]): Buffer {
   const header = Buffer.alloc(offset.options);
   header.set([1, 1, 6]); // a request, from an Ethernet address of six bytes
   header.writeUInt32BE(id, offset.id);
@@ -119,6 +123,7 @@ function encode({ mac, userClass }: DhcpClient, id: number, options: readonly Op
     all.push([option.vendorClass, Buffer.from('PXEClient:Arch:00000:UNDI:002001')]);
     all.push([option.architecture, [0, 0]], [option.userClass, Buffer.from(userClass)]);
   }
+  if (reportsFeatures) all.push([option.ipxeFeatures, Object.values(ipxeFeatures).flatMap((code) => [code, 1, 1])]);
   const bytes = all.flatMap(([code, value]) => [code, value.length, ...value]);
   return Buffer.concat([header, Buffer.from([...bytes, option.end])], Math.max(300, offset.options + bytes.length + 1));
 }

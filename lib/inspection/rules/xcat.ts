@@ -15,11 +15,13 @@ import { withoutDomain } from '../../host/names/hosts-file';
 import { isIPv4 } from '../../host/network/ip-address';
 import { redact } from '../../ocf/secrets';
 import { parseEngine } from '../../xcat/cfgloc';
+import { isKnownBootMethod } from '../../xcat/loaders';
+import { nodeRange } from '../../xcat/node-range';
 import { recordedHosts } from '../../xcat/records/management-hosts';
 import { bootFilesText } from '../../xcat/references/boot-files';
 import { commandText } from '../../xcat/references/change';
 import { attributeFixes, manualFixLines } from '../../xcat/references/corrections';
-import { siteValue } from '../../xcat/references/rows';
+import { enabledRows, siteValue } from '../../xcat/references/rows';
 import { oneHostAdvice, oneHostWarnings } from '../../xcat/references/single-host-settings';
 import { type AttributeChange, untrustedNames } from '../../xcat/tables';
 import { type Check, check, takeoverCheck } from '../check';
@@ -66,11 +68,12 @@ export const xcatChecks: readonly Check[] = [
   check('boot-files', 'no boot or installation file names a single host', (facts) => {
     skipWithoutTables(facts);
     const files = valueOrSkip(facts.bootFiles);
-    if (files.length === 0) return ok('none does');
-    return warning(
-      `after a failover, nodes cannot boot from ${bootFilesText(files, valueOrSkip(facts.tables))}`,
-      setUpAgain,
-    );
+    const tables = valueOrSkip(facts.tables);
+    const found =
+      files.length === 0
+        ? ok('none does')
+        : warning(`after a failover, nodes cannot boot from ${bootFilesText(files, tables)}`, setUpAgain);
+    return mergeFindings(found, unknownMethodsFinding(tables));
   }),
   check('dead-addresses', 'no table or file names a former address of the management node', (facts) => {
     skipWithoutTables(facts);
@@ -176,4 +179,16 @@ function wrongText({ table, object, attribute, found, wanted }: AttributeChange)
   const kind = attribute === 'master' && !isIPv4(found) ? ', which is not an IPv4 address' : '';
   const why = attribute === 'conserver' ? " (with goconserver, rcons asks for root's password)" : '';
   return `${where}: ${attribute} is ${redact(found) || 'empty'}${kind}, expected ${redact(wanted) || 'empty'}${why}`;
+}
+
+function unknownMethodsFinding(tables: TableFacts): Finding | undefined {
+  const rows = enabledRows(tables, 'noderes').filter(({ netboot = '' }) => !isKnownBootMethod(netboot));
+  if (rows.length === 0) return undefined;
+  const methods = [...Map.groupBy(rows, ({ netboot }) => netboot)].map(
+    ([method, same]) => `${method} (${nodeRange(same.map(({ node = '' }) => node))})`,
+  );
+  return warning(
+    itemList('xcatha does not know these values of noderes.netboot, and may overlook their boot files', methods),
+    'correct a mistyped value; for a new boot method, upgrade xcatha, and until then run nodeset for those nodes after a restore or a change of the address',
+  );
 }

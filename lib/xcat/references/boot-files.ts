@@ -5,9 +5,11 @@ import { replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { failureText, run } from '../../host/programs/run';
+import { readMounts } from '../../host/storage/mounts';
 import type { Deadline } from '../../ocf/deadline';
+import { findBootScripts } from '../boot-scripts';
 import { xcatDirectories } from '../directories';
-import { loaderDirectories } from '../loaders';
+import { loaderDirectories, loaders, postscriptsDirectory } from '../loaders';
 import { nodeRange } from '../node-range';
 import { groupBy, type ProgressIo } from './change';
 import { originalServers, replaceServersInText, restoreServers, type ServerReplacements } from './replace-servers';
@@ -16,28 +18,44 @@ import { enabledRows, siteValue, type TableRows } from './rows';
 // The files that nodeset and mknb write are edited, not regenerated: nodeset would also reset a node's chain, or have it reinstall.
 
 /** Below the tftp directory: the loaders' scripts, and precreated postscripts. */
-const nodesetDirs = [...loaderDirectories, 'mypostscripts'];
-/** In the tftp directory itself, petitboot and yaboot have hard links to a node's file. */
-const tftpLink = /^([0-9A-F]{8}|yaboot\.conf.*)$/;
+const nodesetDirs = [...loaderDirectories, postscriptsDirectory];
 /** Below the install directory: kickstart, AutoYaST, preseed and Windows files. */
 const installPlaces = ['autoinst', 'mypostscripts'];
 
-/** Returns the directories and links that hold boot files, limited to those below the `shared` paths. Throws system errors. */
+/** Whether this name in the tftp directory itself is a hard link to a node's file. */
+function isTopLink(name: string): boolean {
+  return loaders.some(({ topLinks }) => topLinks?.test(name));
+}
+
+/** The TFTP directories of the site and of single nodes. The latter may be on other hosts. */
+export function tftpDirectories(tables: TableRows): string[] {
+  const ofNodes = enabledRows(tables, 'noderes').flatMap(({ tftpdir }) => tftpdir || []);
+  const ofSite = siteValue(tables, xcatDirectories.tftp.siteKey) || xcatDirectories.tftp.path;
+  return [...new Set([ofSite, ...ofNodes].map((path) => resolve('/', path)))];
+}
+
+/**
+ * Returns the directories and links that hold boot files, and the scripts that lie elsewhere in a TFTP directory. All are below the `shared`
+ * paths. Throws system errors.
+ */
 export function bootFilePaths(tables: TableRows, shared: readonly string[]): string[] {
   const existing = (paths: readonly string[]) =>
     [...new Set(paths.map((path) => resolve('/', path)))].filter((path) => isBelow(path, shared) && existsSync(path));
-  const ofNodes = enabledRows(tables, 'noderes').flatMap(({ tftpdir }) => tftpdir || []);
-  const tftp = existing([siteValue(tables, 'tftpdir') || xcatDirectories.tftp.path, ...ofNodes]);
+  const tftp = existing(tftpDirectories(tables));
   const links = tftp.flatMap((top) =>
     readdirSync(top, { withFileTypes: true }).flatMap((entry) =>
-      entry.isFile() && tftpLink.test(entry.name) ? join(top, entry.name) : [],
+      entry.isFile() && isTopLink(entry.name) ? join(top, entry.name) : [],
     ),
   );
   const directories = [
     ...tftp.flatMap((top) => nodesetDirs.map((place) => join(top, place))),
-    ...installPlaces.map((place) => join(siteValue(tables, 'installdir') || xcatDirectories.install.path, place)),
+    ...installPlaces.map((place) =>
+      join(siteValue(tables, xcatDirectories.install.siteKey) || xcatDirectories.install.path, place),
+    ),
   ];
-  return [...existing(directories), ...links];
+  const known = [...existing(directories), ...links];
+  const skipped = new Set([...known, ...tftp, ...readMounts().map(({ mountPoint }) => mountPoint)]);
+  return [...known, ...tftp.flatMap((top) => findBootScripts(top, skipped))];
 }
 
 /** Returns a receiver for the output of `grep --with-filename --null`, which passes on each complete match. */
@@ -94,7 +112,7 @@ export function bootFilesText(files: readonly string[], tables: TableRows): stri
 export function nodesOfBootFiles(files: readonly string[]): string[] {
   const names = files.map((file) => basename(file).replace(/^mypostscript\.|\.(uefi|elilo|pre|post)$/, ''));
   return [...new Set(names)].filter(
-    (name) => !tftpLink.test(name) && !/^(grub\.cfg-|(01|25)(-\w\w){6}$|[0-9a-f]{8}$)/.test(name),
+    (name) => !isTopLink(name) && !/^(grub\.cfg-|(01|25)(-\w\w){6}$|[0-9a-f]{8}$)/.test(name),
   );
 }
 

@@ -5,12 +5,12 @@ import type { Site } from '../support/site';
 export const image = { name: 'diskless', directory: '/install/netboot/diskless', size: '64K' };
 
 /** The boot loaders in /tftpboot, which xCAT's packages would bring. */
-const loaders = ['pxelinux.0', 'xcat/pxelinux.0', 'xcat/xnba.kpxe'];
+const loaders = ['pxelinux.0', 'xcat/pxelinux.0', 'xcat/xnba.kpxe', 'xcat/ipxe/i386/undionly.kpxe'];
 
 /** In place of genimage and packimage. The files and the boot loaders are zeros, which is enough for nodeset and for simulated nodes. */
 export async function generateImage(node: LabNode, { directory, size } = image): Promise<void> {
   const files = ['kernel', 'initrd-stateless.gz', 'rootimg.cpio.gz'].map((file) => `${directory}/${file}`);
-  await node.run(['mkdir', '-p', directory, '/tftpboot/xcat']);
+  await node.run(['mkdir', '-p', directory, '/tftpboot/xcat/ipxe/i386']);
   await node.run(['truncate', `--size=${size}`, ...files]);
   await node.run(['truncate', '--size=64K', ...loaders.map((file) => `/tftpboot/${file}`)]);
 }

@@ -46,8 +46,19 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     const before = await invocations(site, mn1);
     await install(mn1, 'new');
     await editStartTimeout('777s');
+    // Up to 0.13.0, the set-up and a change of the address skipped the scripts of iPXE.
+    const ipxe = '/tftpboot/xcat/ipxe/nodes';
+    await mn1.run(['mkdir', '-p', ipxe]);
+    for (const [name, server] of Object.entries({ adopted: mn1.address, readdressed: '10.88.0.99' }))
+      await mn1.writeFile(`${ipxe}/${name}`, `#!gpxe\n#netboot a-b\nimgargs kernel XCAT=${server}:3001\n`);
     for (const node of [mn1, mn2]) await node.run(['xcatha-setup'], { timeoutMs: limitMs });
     await serves(t, mn1);
+    for (const name of ['adopted', 'readdressed'])
+      t.match(
+        await mn1.readFile(`${ipxe}/${name}`),
+        `XCAT=${site.lab.vip}:`,
+        `the script of the ${name} node is corrected`,
+      );
     for (const id of members) t.equal(await stallTimeout(id), '120s', `${id} has the default stall_timeout`);
     t.match(await operationOfData('start'), 'timeout="777s"', "the site's timeout stays");
     t.match(await operationOfData('stop'), 'timeout="180s"', "the release's timeout is raised");

@@ -62,6 +62,7 @@ async function setNode(database: Database, site: ReadonlyMap<string, string>, ow
   writeBootFiles(method, tftpDirectory, {
     node,
     address,
+    arch: own.arch ?? '',
     state,
     facing: facing.address,
     tftpServer: (await serverAddress(own.tftpserver, own.xcatmaster)) ?? facing.address,

@@ -8,6 +8,7 @@ export const FACING = '!myipfn!';
 export interface Boot {
   readonly node: string;
   readonly address: string;
+  readonly arch: string;
   readonly state: string;
   /** This host's first address in the node's network. */
   readonly facing: string;
@@ -45,12 +46,13 @@ const pxe: BootMethod = {
 /** iPXE expands these variables. */
 const variable = (name: string) => `$\{${name}}`;
 
-const xnba: BootMethod = {
-  directory: 'xcat/xnba/nodes',
+/** xNBA is an old iPXE, and reads the same scripts. */
+const ipxeIn = (nodesDirectory: string): BootMethod => ({
+  directory: nodesDirectory,
   write(directory, { node, state, httpPort, linux }) {
     const server = variable('next-server');
     const url = `http://${server}${httpPort === '80' ? '' : `:${httpPort}`}/tftpboot`;
-    const script = (more: string) =>
+    const script = (more: string, exit: string) =>
       linux
         ? [
             `imgfetch -n kernel ${url}/${linux.kernel}`,
@@ -59,15 +61,19 @@ const xnba: BootMethod = {
             `imgfetch -n initrd ${url}/${linux.initrd}`,
             'imgexec kernel',
           ]
-        : ['exit'];
-    write(`${directory}/${node}`, ['#!gpxe', `#${state}`, ...script('')]);
-    write(`${directory}/${node}.uefi`, ['#!gpxe', ...(linux ? [] : [`#${state}`]), ...script(' initrd=initrd')]);
+        : [exit];
+    write(`${directory}/${node}`, ['#!gpxe', `#${state}`, ...script('', 'exit')]);
+    write(`${directory}/${node}.uefi`, [
+      '#!gpxe',
+      ...(linux ? [] : [`#${state}`]),
+      ...script(' initrd=initrd', 'exit 1'),
+    ]);
   },
-};
+});
 
 const grub2: BootMethod = {
   directory: 'boot/grub2',
-  write(directory, { node, address, state, facing, tftpServer, linux }) {
+  write(directory, { node, address, arch, state, facing, tftpServer, linux }) {
     const entry = linux
       ? [
           'set default="xCAT OS Deployment"',
@@ -83,11 +89,21 @@ const grub2: BootMethod = {
     write(`${directory}/${node}`, [`#${state}`, 'set timeout=5', ...entry]);
     // A hard link, unlike pxelinux's.
     linkSync(`${directory}/${node}`, alias);
+    // DHCP names the loader by one of these links.
+    for (const link of [`grub2-${node}`, ...(arch === 'aarch64' ? [`grub2-${node}.efi`] : [])]) {
+      rmSync(`${directory}/${link}`, { force: true });
+      if (linux) symlinkSync(`grub2.${arch}`, `${directory}/${link}`);
+    }
   },
 };
 
 /** The values of noderes.netboot that the double knows. */
-export const bootMethods: Readonly<Record<string, BootMethod>> = { pxe, xnba, grub2 };
+export const bootMethods: Readonly<Record<string, BootMethod>> = {
+  pxe,
+  xnba: ipxeIn('xcat/xnba/nodes'),
+  ipxe: ipxeIn('xcat/ipxe/nodes'),
+  grub2,
+};
 
 export function writeBootFiles(method: BootMethod, tftpDirectory: string, boot: Boot): void {
   const directory = `${tftpDirectory}/${method.directory}`;

@@ -3,12 +3,20 @@ import type { DhcpSetup, Subnet } from './dhcp-networks';
 import { KEY_ALGORITHM, KEY_NAME } from './omapi-key';
 import { reverseZones } from './zones';
 
+/** A request with these features comes from a running iPXE, not from the firmware. */
+export const IS_IPXE = 'exists gpxe.http and exists gpxe.bzimage and exists gpxe.pxe';
+
 /** The whole of dhcpd.conf. Hosts are no part of it: they come by omapi. */
 export function dhcpdConf(setup: DhcpSetup, secret: string): string {
   return `#xCAT generated dhcp configuration
 
 option conf-file code 209 = text;
 option user-class-identifier code 77 = string;
+option space gpxe;
+option gpxe-encap-opts code 175 = encapsulate gpxe;
+option gpxe.http code 19 = unsigned integer 8;
+option gpxe.bzimage code 24 = unsigned integer 8;
+option gpxe.pxe code 33 = unsigned integer 8;
 option tcode code 101 = text;
 option client-architecture code 93 = unsigned integer 16;
 option cumulus-provision-url code 239 = text;

@@ -1,5 +1,6 @@
 import { run } from '../system/run';
 import type { DhcpHost, KnownHost } from './dhcp-server';
+import { IS_IPXE } from './dhcpd-conf';
 import { KEY_ALGORITHM, KEY_NAME } from './omapi-key';
 
 /** The boot loader expands this. */
@@ -49,9 +50,10 @@ function removalOfMac(mac: string): string[] {
 }
 
 function bootStatements({ name, netboot, nextServer }: DhcpHost): string {
-  const script = `http://${nextServer ?? NEXT_SERVER}/tftpboot/xcat/xnba/nodes/${name}`;
+  const script = `http://${nextServer ?? NEXT_SERVER}/tftpboot/xcat/${netboot}/nodes/${name}`;
   const byMethod: Readonly<Record<string, string>> = {
     pxe: 'filename = "pxelinux.0";',
+    ipxe: `if ${IS_IPXE} { filename = "${script}"; } else { filename = "xcat/ipxe/i386/undionly.kpxe"; }`,
     xnba: `if option user-class-identifier = "xNBA" { filename = "${script}"; } else { filename = "xcat/xnba.kpxe"; }`,
   };
   return `${byMethod[netboot] ?? ''}${nextServer ? `next-server ${nextServer};` : ''}`;

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StepIo } from '../../../changes/runner/step';
-import type { Finding } from '../../../findings/finding';
+import { type Finding, itemList, warning } from '../../../findings/finding';
 import { tarTimeoutMs, unpackMatching, withScratchDirectory } from '../../../host/files/archive';
 import { isBelow } from '../../../host/files/paths';
 import { failureText, run } from '../../../host/programs/run';
@@ -10,10 +10,12 @@ import { readSavedSite } from '../../../resources/saved-state/saved-site';
 import { savedStateDirectory, savedStateIn } from '../../../resources/saved-state/saved-state';
 import { type SiteTable, siteOf } from '../../../xcat/client';
 import { servedDirectories } from '../../../xcat/directories';
+import { recordsDirectory } from '../../../xcat/layout';
 import { rearmWarnings } from '../armed-nodes';
-import { isSparedOnHost } from '../format';
+import { pathsSparedOnHost } from '../format';
 import { readDumpedTable } from './csv-dump';
-import { disarmBootFiles, disarmDhcpHosts, findArmedFiles } from './disarm-files';
+import { disarmDhcpHosts } from './disarm-dhcp';
+import { disarmBootFiles, findArmedFiles, isStray, newScriptArchive } from './disarm-files';
 import { type RestoreDetails, type RestoreSource, unpackArchive } from './source';
 
 /** The restored data set. */
@@ -32,12 +34,12 @@ interface Target {
 export async function renewBootFiles(
   { path, backup, kept }: RestoreDetails,
   { directory, copied, xcatVersion }: Target,
-  { stop }: Pick<StepIo, 'stop'>,
+  { stop, warn }: Pick<StepIo, 'stop' | 'warn'>,
 ): Promise<void> {
   const { install, tftp } = servedDirectories(await siteIn(directory, { path, backup }));
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
   const spared = [
-    ...leftOut.filter(isSparedOnHost).map((excluded) => excluded.path),
+    ...pathsSparedOnHost(leftOut),
     // Another release of xCAT has files there that the backup lacks.
     ...(backup?.versions.xcatVersion === xcatVersion ? [] : [tftp, `${install}/postscripts`]),
   ].map((path) => directory + path);
@@ -45,7 +47,7 @@ export async function renewBootFiles(
   await remove(renewed.flatMap((tree) => entriesExcept(directory + tree, spared)));
   if (backup?.files.includes('boot.tar'))
     await unpackArchive({ path, backup }, 'boot.tar', directory, 'numbers', stop, kept);
-  await disarmBootFiles(directory + tftp);
+  for (const finding of await disarmBootFiles(directory + tftp, newScriptArchive(directory))) warn(finding);
   await disarmDhcpHosts(directory);
 }
 
@@ -68,7 +70,14 @@ export async function keptBootFileWarnings(restore: RestoreDetails, directory: s
   const { tftp } = servedDirectories(await restoredSite(restore));
   if (!isBelow(tftp, restore.kept)) return [];
   const armed = await findArmedFiles(directory + tftp);
-  return rearmWarnings(armed, `the boot files of ${tftp}`);
+  const strays = armed.filter(isStray).map(({ path }) => path.slice(directory.length));
+  const advice = `it keeps them in ${join(recordsDirectory(directory), 'kept')}`;
+  return [
+    ...rearmWarnings(armed, `the boot files of ${tftp}`),
+    ...(strays.length > 0
+      ? [warning(itemList('the restore sets aside these files, which may erase a node', strays), advice)]
+      : []),
+  ];
 }
 
 /** Lists the entries in a directory, except the `spared` paths and their parents. */

@@ -1,89 +1,136 @@
-import { rmSync, statSync, writeFileSync } from 'node:fs';
-import { basename } from 'node:path';
-import { replaceFile } from '../../../host/files/atomic-file';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, parse, relative } from 'node:path';
+import { type Finding, itemList, shortListText, warning } from '../../../findings/finding';
+import { replaceFile, resolveLinks } from '../../../host/files/atomic-file';
 import { findPaths } from '../../../host/files/find';
 import { readLocalFile } from '../../../host/files/local-file';
-import { iscLeases } from '../../../resources/services/data/daemon-configs';
-import { iscConfPaths } from '../../../resources/services/dhcp/dhcpd';
+import { isBelow } from '../../../host/files/paths';
+import { newArchiveDirectory } from '../../../resources/services/data/directories';
+import { type NodeScript, readNodeScript } from '../../../xcat/boot-scripts';
+import { loaders, postscriptsDirectory, type ScriptSyntax } from '../../../xcat/loaders';
 import { nodesOfBootFiles } from '../../../xcat/references/boot-files';
 import { isHarmlessState, nodesetArgument, type Rearming } from '../armed-nodes';
 
 // Makes boot files what `nodeset NODES boot` would. That command needs a running DHCP server, and knows only the nodes that are defined.
 // Removing the files would not do: most loaders then take the network's, which starts a discovery, and with it the node's whole chain.
 
-interface Loader {
-  /** Matches the paths of its files, and of the hard links that are named after a node's addresses. */
-  readonly place: RegExp;
-  /** The file that boots a node from its disk. */
-  readonly disarmed: string;
-  /** Its path below the tftp directory, if DHCP gives each node a link to the loader. The node's name follows. */
-  readonly link?: string;
-}
+/** The scripts that boot a node from its disk. */
+const diskScripts: Readonly<Record<ScriptSyntax, string>> = {
+  ipxe: '#!gpxe\n#boot\nexit\n',
+  pxelinux: '#boot\nDEFAULT xCAT\nLABEL xCAT\nLOCALBOOT 0\n',
+  grub2: '#boot\nset timeout=5\n',
+  petitboot: '#boot\n',
+  yaboot: '#boot\ntimeout=5\nbye\n',
+};
 
-const loaders: readonly Loader[] = [
-  { place: /\/xcat\/xnba\/nodes\/[^/]+$/, disarmed: '#!gpxe\n#boot\nexit\n' },
-  { place: /\/pxelinux\.cfg\/[^/]+$/, disarmed: '#boot\nDEFAULT xCAT\nLABEL xCAT\nLOCALBOOT 0\n' },
-  { place: /\/boot\/grub2\/[^/]+$/, disarmed: '#boot\nset timeout=5\n', link: '/boot/grub2/grub2-' },
-  { place: /\/(petitboot\/[^/]+|[0-9A-F]{8})$/, disarmed: '#boot\n' },
-  { place: /\/(etc\/[^/]+|yaboot\.conf-[^/]+)$/, disarmed: '#boot\ntimeout=5\nbye\n', link: '/yb/node/yaboot-' },
-];
+/** UEFI firmware tries its next device only after a failure. */
+const uefiDiskScript = '#!gpxe\n#boot\nexit 1\n';
 
-/** In bytes. The loaders' directories have programs too. */
-const largestScript = 65_536;
-
-interface ArmedFile extends Rearming {
+interface ArmedFile extends Rearming, NodeScript {
   readonly path: string;
-  readonly loader: Loader;
 }
 
-/** The boot files that may erase a node, under all their names. @throws Error. */
+/** The scripts of nodeset that may erase a node, under all their names and wherever they lie. @throws Error. */
 export async function findArmedFiles(tftpDirectory: string): Promise<ArmedFile[]> {
-  const paths = await findPaths([`${tftpDirectory}/`], { tests: ['-type', 'f'] });
-  return paths.flatMap((path) => {
-    const loader = loaders.find(({ place }) => place.test(path));
-    if (!loader || statSync(path).size > largestScript) return [];
-    const text = readLocalFile(path, 'latin1') ?? '';
-    const state = stateOf(path, text);
-    if (state === undefined || isHarmlessState(state)) return [];
+  return (await filesIn(tftpDirectory)).flatMap((path) => {
+    const script = readNodeScript(path);
+    if (!script || isHarmlessState(script.state)) return [];
     const [node = ''] = nodesOfBootFiles([path]);
-    const argument = nodesetArgument(state, /xcat\/osimage\/([^/\s]+)\//.exec(text)?.[1]);
-    return { path, loader, node, argument: node === basename(path) && state ? argument : undefined };
+    const isMain = script.loader !== undefined && script.state !== '' && node === basename(path);
+    const image = /xcat\/osimage\/([^/\s]+)\//.exec(script.text)?.[1];
+    return { ...script, path, node, argument: isMain ? nodesetArgument(script.state, image) : undefined };
   });
 }
 
-/** The state that nodeset has written as a comment. Undefined for a file that is not nodeset's, and empty if it is unknown. */
-function stateOf(path: string, text: string): string | undefined {
-  const [, state, next = ''] = /^(?:#!gpxe\n)?#(\w.*)\n(.*)/.exec(text) ?? [];
-  if (state === undefined && path.endsWith('.uefi')) {
-    // It has a state only if it boots from the disk. Older releases of xCAT leave the installer in it then.
-    const main = readLocalFile(path.replace(/\.uefi$/, ''), 'latin1') ?? '';
-    return /^#!gpxe\n#(netboot|statelite|shell|standby)\b/.exec(main)?.[1] ?? '';
-  }
-  // The site's own menus may begin with a comment too.
-  const isNodesets = /^(default xCAT|(set )?timeout=5$|set debug|img|set 209:)/i.test(next.trim());
-  return isNodesets || /^(install \S+$|run\w+=)/.test(state ?? '') ? state : undefined;
+/** Includes the files of a loader whose directory is a link to another place, which the web server follows. */
+function filesIn(tftpDirectory: string): Promise<string[]> {
+  const linked = loaders
+    .flatMap(({ nodes }) => (nodes ? join(tftpDirectory, nodes) : []))
+    .filter((directory) => !isBelow(resolveLinks(directory), [resolveLinks(tftpDirectory)]));
+  const trees = [tftpDirectory, ...linked].map((directory) => `${directory}/`);
+  return findPaths(trees, { pruned: [join(tftpDirectory, postscriptsDirectory)], tests: ['-xtype', 'f'] });
 }
 
-/** Writes each file in place, so that its hard links follow. One that a kill has left empty boots nothing. @throws Error. */
-export async function disarmBootFiles(tftpDirectory: string): Promise<void> {
-  for (const { path, loader } of await findArmedFiles(tftpDirectory)) {
-    const links = loader.link ? [tftpDirectory + loader.link + basename(path)] : [];
-    for (const other of [...links, `${path}.elilo`, `${path}.pxelinux`]) rmSync(other, { force: true });
-    writeFileSync(path, loader.disarmed);
-  }
-  // nimol has no states: a node's link leads to the installer.
-  for (const link of await findPaths([`${tftpDirectory}/vios/nodes`], { tests: ['-type', 'l'] })) rmSync(link);
+/** A script outside the loaders' directories belongs to a newer xCAT, or is the site's own copy. */
+export function isStray({ loader }: NodeScript): boolean {
+  return loader?.syntax === undefined;
 }
 
-/** With this, makedhcp sends a node to the installer of Windows, past its boot file. Kea's reservations do not depend on a state. */
-const windowsReferral =
-  /(filename = "";)\s+(?:option vendor-class-identifier|supersede vendor-class-identifier =) "PXEClient";/g;
+/** Returns a new place in the data set in `directory` for the files that are set aside. */
+export function newScriptArchive(directory: string): string {
+  return newArchiveDirectory(directory, 'boot-files');
+}
 
-/** Disarms the hosts of ISC dhcpd in the data set in `directory`. Throws system errors. */
-export async function disarmDhcpHosts(directory: string): Promise<void> {
-  for (const path of [...iscLeases, ...iscConfPaths].map((file) => directory + file)) {
-    const text = readLocalFile(path, 'latin1') ?? '';
-    const disarmed = text.replace(windowsReferral, '$1');
-    if (disarmed !== text) await replaceFile(path, Buffer.from(disarmed, 'latin1'));
+/**
+ * Disarms all scripts, and verifies that. A stray one is first kept below `archive`, and is removed if its language is unknown.
+ * Returns a warning that names those. @throws Error.
+ */
+export async function disarmBootFiles(tftpDirectory: string, archive: string): Promise<Finding[]> {
+  await removeInstallerLinks(tftpDirectory);
+  const armed = await findArmedFiles(tftpDirectory);
+  if (armed.length === 0) return [];
+  const strays = armed.filter(isStray).map(({ path }) => path);
+  await keepFiles(strays, tftpDirectory, archive);
+  for (const file of armed) disarm(file, tftpDirectory);
+
+  const left = (await findArmedFiles(tftpDirectory)).map(({ path }) => path);
+  if (left.length > 0) throw new Error(`these boot files may still erase a node: ${shortListText(left)}`);
+  return keptFileWarnings(strays, tftpDirectory, archive);
+}
+
+/** Writes the file in place, so that its hard links follow. One that a kill has left empty boots nothing. */
+function disarm({ path, loader, syntax }: ArmedFile, tftpDirectory: string): void {
+  if (!syntax) {
+    rmSync(path);
+    return;
   }
+  const links = loader?.loaderLinks?.(basename(path)).map((link) => join(tftpDirectory, link)) ?? [];
+  const variants = loader ? [`${path}.elilo`, `${path}.pxelinux`] : [];
+  for (const other of [...links, ...variants]) rmSync(other, { force: true });
+  writeFileSync(path, syntax === 'ipxe' && path.endsWith('.uefi') ? uefiDiskScript : diskScripts[syntax]);
+}
+
+/** For the loaders that have no states. */
+async function removeInstallerLinks(tftpDirectory: string): Promise<void> {
+  const directories = loaders.flatMap(({ nodes, syntax }) => (nodes && !syntax ? join(tftpDirectory, nodes) : []));
+  for (const link of await findPaths(directories, { tests: ['-type', 'l'] })) rmSync(link);
+}
+
+/**
+ * Moves the files that are named after `nodes` below `archive`, unless they show a harmless state. It is all that can be done for a loader
+ * of which nothing is known. Returns a warning that names them. @throws Error.
+ */
+export async function setAsideFilesOf(
+  nodes: readonly string[],
+  tftpDirectory: string,
+  archive: string,
+): Promise<Finding[]> {
+  if (nodes.length === 0) return [];
+  const names = new Set(nodes);
+  const isOfNode = (path: string): boolean => names.has(basename(path)) || names.has(parse(path).name);
+  const paths = (await filesIn(tftpDirectory)).filter(
+    (path) => isOfNode(path) && !/^(#!.*\n)?#boot\n/.test(readLocalFile(path, 'latin1') ?? ''),
+  );
+  await keepFiles(paths, tftpDirectory, archive);
+  for (const path of paths) rmSync(path);
+  return keptFileWarnings(paths, tftpDirectory, archive);
+}
+
+async function keepFiles(paths: readonly string[], tftpDirectory: string, archive: string): Promise<void> {
+  for (const path of paths) {
+    const copy = join(archive, relative(tftpDirectory, path));
+    mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
+    await replaceFile(copy, readFileSync(path), 0o600);
+  }
+}
+
+function keptFileWarnings(paths: readonly string[], tftpDirectory: string, archive: string): Finding[] {
+  if (paths.length === 0) return [];
+  const names = paths.map((path) => relative(tftpDirectory, path)).sort();
+  return [
+    warning(
+      itemList('these files in the TFTP directory could have erased a node, and were set aside', names),
+      `they are kept in ${archive}; nodeset writes a node's script anew`,
+    ),
+  ];
 }

@@ -3,9 +3,11 @@ import { mustRunXcatHere } from '../../../changes/runner/membership';
 import { type SetupContext, StepPlan } from '../../../changes/runner/step';
 import { runAgent } from '../../../cluster/change/agent-run';
 import { shareddata } from '../../../cluster/configuration/resources';
-import type { Finding } from '../../../findings/finding';
+import { type Finding, warning } from '../../../findings/finding';
+import { remedy } from '../../../findings/remedy';
 import { unpackMatching, withScratchDirectory } from '../../../host/files/archive';
 import { readLocalFile } from '../../../host/files/local-file';
+import { shellWord } from '../../../host/programs/shell-word';
 import { readLocalTable } from '../../../inspection/facts/local-xcat';
 import { databaseContext, stopServices } from '../../../local-services';
 import { Deadline } from '../../../ocf/deadline';
@@ -13,12 +15,15 @@ import { errorText } from '../../../ocf/failure';
 import { databaseFor } from '../../../resources/database/engines';
 import { tableStores } from '../../../resources/database/tables/stores';
 import { cfglocFile, parseConnection } from '../../../xcat/cfgloc';
-import type { Row } from '../../../xcat/client';
+import { isRowEnabled, type Row } from '../../../xcat/client';
+import { isKnownBootMethod } from '../../../xcat/loaders';
+import { nodeRange, splitNodeRanges } from '../../../xcat/node-range';
+import { tftpDirectories } from '../../../xcat/references/boot-files';
 import { updateCells } from '../../../xcat/references/change';
 import type { AttributeChange } from '../../../xcat/tables';
 import { attachStep, trialAgentEnvironment } from '../../setup/steps/activation';
-import { findArmedNodes, type RowSource, rearmWarnings } from '../armed-nodes';
-import { streamRows } from '../tables/rows';
+import { type ArmedNode, findArmedNodes, inheritedValue, type RowSource, rearmWarnings } from '../armed-nodes';
+import { columnValues, streamRows } from '../tables/rows';
 import {
   endedDiscoveryWarning,
   findUndiscoveredNodes,
@@ -26,6 +31,7 @@ import {
   isRunningDiscovery,
   redefineWarnings,
 } from '../undiscovered-nodes';
+import { disarmBootFiles, newScriptArchive, setAsideFilesOf } from './disarm-files';
 import { restoreDetails } from './files';
 import { dumpTableReader } from './tables';
 
@@ -63,12 +69,57 @@ export const disarmTablesStep: typeof attachStep = {
     const read = (table: string): Promise<Row[]> => readLocalTable(table, deadline);
     // Without its database, tabdump shows empty tables.
     if ((await read('site')).length === 0) throw new Error('xCAT cannot read the restored tables');
+    // The files come first: the run after a killed one finds no armed node in tables that it has changed.
+    for (const one of await disarmFilesOfTables(read, context.directory)) warn(one);
     const { warnings, ...changes } = await planDisarming(read);
     for (const one of warnings) warn(one);
     for (const [table, cells] of Object.entries(changes))
       if (cells.length > 0) await updateCells(table, cells, deadline, stop);
+    if (changes.chain.length > 0) await verifyChain(read);
   },
 };
+
+/**
+ * The extracted files are disarmed already. This verifies what is served now that the data is attached, and adds what only the tables
+ * tell: the TFTP directories of single nodes, and the nodes whose loader is unknown. @throws Error.
+ */
+export async function disarmFilesOfTables(
+  read: (table: string) => Promise<Row[]>,
+  directory: string,
+): Promise<Finding[]> {
+  const noderes = await read('noderes');
+  const unknown = await armedWithUnknownLoader(read, noderes);
+  const warnings: Finding[] = [];
+  for (const tftp of tftpDirectories({ site: await read('site'), noderes })) {
+    const archive = newScriptArchive(directory);
+    warnings.push(...(await disarmBootFiles(tftp, archive)), ...(await setAsideFilesOf(unknown, tftp, archive)));
+  }
+  if (unknown.length === 0) return warnings;
+  const commands = splitNodeRanges(unknown).map((range) => ({ command: `nodeset ${shellWord(range)} boot` }));
+  return [
+    ...warnings,
+    warning(
+      `xcatha does not know the noderes.netboot of these nodes, which were set to a step that may erase them: ${nodeRange(unknown)}`,
+      remedy`before they boot, run on the active node: ${commands}`,
+    ),
+  ];
+}
+
+async function armedWithUnknownLoader(read: RowSource, noderes: readonly Row[]): Promise<string[]> {
+  const methods = await columnValues(noderes, 'netboot');
+  if ([...methods.values()].every(isKnownBootMethod)) return [];
+  const groups = await columnValues(await read('nodelist'), 'groups');
+  return (await findArmedNodes(read))
+    .map(({ node }) => node)
+    .filter((node) => groups.has(node) && !isKnownBootMethod(inheritedValue(methods, node, groups.get(node))));
+}
+
+/** @throws Error if the table chain still arms a node. */
+export async function verifyChain(read: RowSource): Promise<void> {
+  const armed = (await findArmedNodes(read)).map(({ node }) => node);
+  if (armed.length > 0)
+    throw new Error(`the table chain still has a step that may erase these nodes: ${nodeRange(armed)}`);
+}
 
 /** The changes of two tables, and what the administrator is told of them. */
 interface Disarming {
@@ -98,7 +149,9 @@ export async function planDisarming(read: RowSource): Promise<Disarming> {
     // The definitions come first: to the run after a killed one, a node that has been given a state looks discovered.
     chain: [
       ...undiscovered.map(({ node }) => change(node, 'chain', harmlessDefinition)),
-      ...armed.flatMap(({ node, disarmed }) => Object.entries(disarmed).map((cell) => change(node, ...cell))),
+      ...armed.flatMap((one) =>
+        Object.entries(disarmingCells(one, rows.get(one.node))).map((cell) => change(one.node, ...cell)),
+      ),
     ],
     warnings: [
       ...rearmWarnings(armed, place),
@@ -106,6 +159,11 @@ export async function planDisarming(read: RowSource): Promise<Disarming> {
       ...(site.length > 0 ? [endedDiscoveryWarning] : []),
     ],
   };
+}
+
+/** xCAT ignores a disabled row, and the node would go on inheriting its group's chain. */
+function disarmingCells({ state, disarmed }: ArmedNode, row: Row = {}): Row {
+  return isRowEnabled(row) ? disarmed : { ...state, ...disarmed, disable: '' };
 }
 
 /** Reads the backup or dump itself, for the plan. @throws Error. */

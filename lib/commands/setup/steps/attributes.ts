@@ -24,6 +24,7 @@ import { commandAfterBackup, remedy } from '../../../findings/remedy';
 import { isBelow } from '../../../host/files/paths';
 import { nicAddresses } from '../../../host/network/addresses';
 import { releaseUnits } from '../../../host/programs/owned-units';
+import { withFormerServers } from '../../../inspection/facts/former-servers';
 import { readAddressing, readPairNetwork } from '../../../inspection/facts/host-addresses';
 import { readLocalTable } from '../../../inspection/facts/local-xcat';
 import { hasCopiedAll } from '../../../journal/removal-progress';
@@ -162,7 +163,9 @@ async function hostReferences(context: SetupContext, read?: TableReader): Promis
   const { domain } = siteOf(site);
   const replaced = former ? mainAddressReplacements(former, virtual[0], domain) : new Map();
   const forNodes = former ? replacementsForNodes(former, virtual[0], domain) : [];
-  const addressing = { ...ofHosts, exchange: new Map([...ofHosts.exchange, ...forNodes]) };
+  const known = { ...ofHosts, exchange: new Map([...ofHosts.exchange, ...forNodes]) };
+  const addressing =
+    context.mode === 'join' ? await withFormerServers(known, tables, sharedPathsOf(context), deadline) : known;
   const renamed = interfaceHostFixes(tables, replaced);
   const placement = await readNodeNics(context, virtual, deadline, context.mode === 'create' ? nodes : []);
   const first = [
@@ -179,11 +182,15 @@ async function referencesIn(
   tables: TableRows,
   addressing: Addressing,
   first: AttributeChange[],
-  { attachments, manifest }: SetupContext | RemovalContext,
+  context: SetupContext | RemovalContext,
 ): Promise<StaleReferences> {
-  const shared = [...new Set([...attachments.map(({ path }) => path), ...(manifest?.paths ?? [])])];
+  const shared = sharedPathsOf(context);
   const files = await findBootFiles(bootFilePaths(tables, shared), addressing.exchange, Deadline.in(searchMs));
   return { addressing, tables, changes: attributeFixes(tables, addressing, first), files, shared };
+}
+
+function sharedPathsOf({ attachments, manifest }: SetupContext | RemovalContext): string[] {
+  return [...new Set([...attachments.map(({ path }) => path), ...(manifest?.paths ?? [])])];
 }
 
 /** The directories in corrected NFS sources that do not move with the management node. */

@@ -112,3 +112,21 @@ test('more files than fit on a command line are searched', async (t) => {
     [],
   );
 });
+
+test("the scripts of iPXE and of a loader in an unknown directory are found, and the site's own files are not", async (t) => {
+  const kernel = 'imgfetch -n kernel http://10.88.0.1/tftpboot/xcat';
+  const scripts = {
+    nodes: { cn1: `#!gpxe\n#netboot a-b\n${kernel}/k\n`, 'cn1.uefi': `#!gpxe\n${kernel}/k\n` },
+    nets: { '10.88.0.0_24': `#!gpxe\n${kernel}/genesis.kernel.x86_64 xcatd=10.88.0.1:3001\n` },
+  };
+  const own = { 'menu.ipxe': `#!ipxe\n#rescue\n${kernel}/k\n`, cafe: 'logging 10.88.0.1' };
+  const top = t.testdir({ xcat: { ipxe: scripts, next: structuredClone(scripts) }, own });
+  const places = bootFilePaths({ site: [{ key: 'tftpdir', value: top }] }, [top]);
+  const found = await findBootFiles(places, exchange, Deadline.in(60_000));
+  t.strictSame(
+    found.map((path) => relative(top, path)),
+    ['ipxe', 'next'].flatMap((loader) =>
+      ['nets/10.88.0.0_24', 'nodes/cn1', 'nodes/cn1.uefi'].map((name) => `xcat/${loader}/${name}`),
+    ),
+  );
+});

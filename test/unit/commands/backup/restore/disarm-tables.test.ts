@@ -1,6 +1,12 @@
 import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'tap';
-import { planDisarming } from '../../../../../lib/commands/backup/restore/disarm-tables';
+import {
+  disarmFilesOfTables,
+  planDisarming,
+  verifyChain,
+} from '../../../../../lib/commands/backup/restore/disarm-tables';
 import { remedyLines } from '../../../printed';
 
 const nodelist = ['cn1', 'cn2', 'cn3'].map((node) => ({ node, groups: 'store,all' }));
@@ -51,4 +57,46 @@ test('a discovery that was running is ended', async (t) => {
   const { changes, warnings } = await planFor({ site });
   t.strictSame(changes, ['clustersite __SEQDiscover=']);
   t.match(warnings, [{ remedy: /nodediscoverstart/ }]);
+});
+
+test("a node whose own row is disabled stops inheriting its group's chain", async (t) => {
+  const chain = [
+    { node: 'store', currstate: 'shell', chain: 'boot', currchain: 'osimage=disk' },
+    { node: 'cn1', currstate: 'install a-b', disable: '1' },
+  ];
+  const { changes } = await planFor({ chain });
+  t.strictSame(
+    changes.filter((change) => change.startsWith('cn1 ')),
+    ['cn1 currstate=shell', 'cn1 currchain=boot', 'cn1 disable='],
+  );
+});
+
+test('the step fails if the table still arms a node', async (t) => {
+  const tablesWith = (currstate: string) => async (name: string) =>
+    ({ nodelist, chain: [{ node: 'cn2', currstate }] })[name] ?? [];
+  await t.rejects(verifyChain(tablesWith('install a-b')), /may erase these nodes: cn2$/);
+  await t.resolves(verifyChain(tablesWith('boot')));
+});
+
+test("the files of an armed node with an unknown loader are set aside, and a node's own TFTP directory is disarmed", async (t) => {
+  const top = t.testdir({
+    tftp: { uki: { 'cn1.json': '{ "install": true }', 'cn2.json': '{}' } },
+    nas: { 'pxelinux.cfg': { cn3: '#install a-b\nDEFAULT xCAT\n KERNEL vmlinuz\n' } },
+  });
+  const tables = {
+    nodelist,
+    site: [{ key: 'tftpdir', value: join(top, 'tftp') }],
+    noderes: [
+      { node: 'store', netboot: 'uki' },
+      { node: 'cn3', netboot: 'pxe', tftpdir: join(top, 'nas') },
+    ],
+    chain: ['cn1', 'cn3'].map((node) => ({ node, currstate: 'install a-b' })),
+  };
+  const [files, nodes, ...others] = await disarmFilesOfTables(async (name) => tables[name] ?? [], top);
+  t.strictSame(readdirSync(join(top, 'tftp/uki')), ['cn2.json']);
+  t.match(files.evidence, /set aside: uki\/cn1\.json$/);
+  const script = ['nodeset() { echo "$@"; }', ...remedyLines(nodes.remedy).slice(1)].join('\n');
+  t.equal(execFileSync('bash', ['-ec', script], { encoding: 'utf8' }), 'cn1 boot\n');
+  t.strictSame(others, []);
+  t.match(readFileSync(join(top, 'nas/pxelinux.cfg/cn3'), 'utf8'), 'LOCALBOOT 0');
 });

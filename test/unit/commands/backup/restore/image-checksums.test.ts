@@ -127,7 +127,12 @@ for (const [release, method] of [
     t.strictSame(await after({}), {}, 'without an archive');
 
     const ofHost = { ...published('old'), [`${archive}.metainfo`]: 'of old' };
+    const ofMedia = { ...published('media'), [`${archive}.metainfo`]: 'of media' };
+    t.strictSame(await after(ofHost, site.mediaBackup(ofMedia)), ofMedia, 'from a backup with --with-install');
     t.strictSame(await after(ofHost, site.mediaBackup({ [archive]: 'media' })), published('media'), 'from an old one');
+    t.strictSame(await after(ofHost, site.mediaBackup({ notes: '' })), ofHost, 'if that one lacks the image');
+    const damaged = { ...published('old'), [archive]: 'damaged' };
+    t.strictSame(await after(damaged), damaged, 'nodes still refuse an archive that is damaged');
   });
 }
 

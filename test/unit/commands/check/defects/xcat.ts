@@ -134,6 +134,19 @@ export const xcatDefects: readonly Defect[] = [
     look: () => ({ bootFiles: { known: ['/tftpboot/pxelinux.cfg/cn1'] } }),
   },
   {
+    id: 'boot-files',
+    state: 'warning',
+    evidence: /noderes\.netboot.*: uki \(cn2\)$/,
+    look: tables({
+      noderes: [
+        { node: 'cn1', netboot: 'ipxe' },
+        { node: 'cn2', netboot: 'uki' },
+        { node: 'cn3', netboot: 'old', disable: '1' },
+        { node: 'all', xcatmaster: '10.88.0.100' },
+      ],
+    }),
+  },
+  {
     id: 'dead-addresses',
     state: 'warning',
     evidence: /^no host has 10\.89\.0\.100, which is named by \/etc\/dhcp\/dhcpd\.conf$/,
