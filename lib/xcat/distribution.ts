@@ -65,6 +65,7 @@ const table: readonly DistributionEntry[] = [
   { ids: ['ubuntu'], versions: /^2[246]\.04$/, family: 'debian', keaFrom: 22.04 },
   { ids: ['rhel', 'rocky', 'almalinux', 'centos'], versions: /^(8|9|10)(\.\d+)?$/, family: 'redHat', keaFrom: 10 },
   { ids: ['ol'], family: 'redHat', keaFrom: 10 },
+  { ids: ['openeuler'], versions: /^2[024]\.03$/, family: 'redHat' },
   { ids: ['fedora'], family: 'redHat' },
   { ids: ['suse', 'sles', 'sle_hpc', 'opensuse-leap'], versions: /^15(\.\d+)?$/, family: 'suse' },
 ];

@@ -1,5 +1,6 @@
 import { test } from 'tap';
 import { parseOsRelease } from '../../../lib/host/os-release';
+import { drbdPackages } from '../../../lib/inspection/rules/drbd-packages';
 import { catalogue } from '../../../lib/resources/services/catalogue';
 import { dbServerPaths, findMariadb, findPostgresql } from '../../../lib/xcat/database-servers';
 import { type Distribution, packageName, parseDistribution } from '../../../lib/xcat/distribution';
@@ -20,7 +21,11 @@ test('each supported distribution is recognised and has its own unit names', asy
     ['rhel', '8.10', 'dhcpd', 'httpd', 'chronyd'],
     ['rocky', '9.5', 'dhcpd', 'httpd', 'chronyd'],
     ['almalinux', '10.0', 'dhcpd', 'httpd', 'chronyd'],
+    ['openEuler', '20.03', 'dhcpd', 'httpd', 'chronyd'],
+    ['openEuler', '22.03', 'dhcpd', 'httpd', 'chronyd'],
+    ['openEuler', '24.03', 'dhcpd', 'httpd', 'chronyd'],
     ['sles', '15.6', 'dhcpd', 'apache2', 'chronyd'],
+    ['opensuse-leap', '15.6', 'dhcpd', 'apache2', 'chronyd'],
     ['ubuntu', '22.04', 'isc-dhcp-server', 'apache2', 'chrony'],
     ['ubuntu', '24.04', 'isc-dhcp-server', 'apache2', 'chrony'],
     ['ubuntu', '26.04', 'isc-dhcp-server', 'apache2', 'chrony'],
@@ -33,6 +38,15 @@ test('each supported distribution is recognised and has its own unit names', asy
     const units = (['dhcpd', 'http', 'ntp'] as const).map((name) => catalogue[name].candidates(found)[0]);
     t.strictSame(units, [dhcp, http, time], `${id} ${version}`);
   }
+});
+
+test("openEuler has Red Hat's paths, but neither Kea nor ELRepo", async (t) => {
+  const release = parseOsRelease('NAME="openEuler"\nID="openEuler"\nVERSION_ID="24.03"\n');
+  const found = parseDistribution(release);
+  t.has(found, { family: 'redHat', assumed: false, dhcp: 'isc' });
+  t.strictSame(dbServerPaths('mariadb', found).shared, ['/var/lib/mysql']);
+  t.equal(drbdPackages(release).utilities, 'drbd-utils');
+  t.ok(distribution('openeuler', '24.09').assumed, 'xCAT supports only the releases with long-term support');
 });
 
 test("SUSE's NFS server is preferred to its wrapper", async (t) => {
