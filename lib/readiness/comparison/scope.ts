@@ -10,7 +10,7 @@ import { type Cib, nvpairValues, primitives } from '../../pacemaker/cib';
 import { attachedPaths } from '../../xcat/attached-data';
 import { xcatDirectories } from '../../xcat/directories';
 import { synclistSources } from '../../xcat/files/synclist';
-import { policyUsers } from '../../xcat/files/users';
+import { admittedUsers } from '../../xcat/files/users';
 import { enabledRows, siteValues, type TableRows } from '../../xcat/references/rows';
 import type { TableCache } from '../../xcat/table-cache';
 import { type ManagedAddresses, managedAddresses } from '../managed-addresses';
@@ -41,7 +41,7 @@ export interface TableScope {
   readonly sources: readonly string[];
   /** The other files and directories that they name on the host's own disks. */
   readonly named: readonly string[];
-  /** The names in the policy table that may be users other than root. */
+  /** The names in the policy table that may be users other than root, and the members of its groups. */
   readonly users: readonly string[];
   /** As ADDRESS/PREFIX. */
   readonly networks: readonly string[];
@@ -72,7 +72,7 @@ export async function readScope(
   return {
     sources: await readSources(tables, directory, deadline),
     named: configuredLocalPaths(tables, directory),
-    users: sortedUnique(policyUsers(tables)),
+    users: sortedUnique(await admittedUsers(tables, deadline)),
     networks,
     connected: networks.filter((network) => virtual.some((ip) => networkContains(network, ip))),
     managed: await managedAddresses(readTables, isFromCheck, deadline),

@@ -6,7 +6,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { referencedFiles } from '../../xcat/files/includes';
 import { foreignMounts, type UsedFile } from '../../xcat/files/table-files';
-import { hasHostCredentials, homeDirectories, policyUsers } from '../../xcat/files/users';
+import { admittedUsers, hasHostCredentials, homeDirectories } from '../../xcat/files/users';
 import { xcatRoot } from '../../xcat/layout';
 import type { TableRows } from '../../xcat/references/rows';
 import { copiedFileTables, fileTables } from './file-tables';
@@ -58,7 +58,7 @@ function directoriesOf(pattern: string, skipped: readonly string[]): string[] {
 
 /** A policy rule may admit everybody, so any local user's ~/.xcat counts. That of a user with a rule counts even before it exists. */
 async function credentialPaths(tables: TableRows, skipped: readonly string[], deadline: Deadline): Promise<UsedPath[]> {
-  const named = policyUsers(tables);
+  const named = await admittedUsers(tables, deadline);
   const local = localHomes();
   const others = await homeDirectories(
     named.filter((user) => !local.has(user)),

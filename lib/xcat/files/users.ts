@@ -2,10 +2,12 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { localAccounts } from '../../host/accounts';
 import { leadsIntoAny } from '../../host/files/path-lookup';
-import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
-import { enabledRows, type TableRows } from '../references/rows';
+import type { Row } from '../client';
+import { configurationDirectory } from '../layout';
+import { enabledRows, siteValues, type TableRows } from '../references/rows';
+import { certifiedNames, groupsIn, lookUp, memberships } from './policy-groups';
 
 const lookupMs = 60_000;
 
@@ -35,7 +37,10 @@ export async function credentialHomes(
   foreign: readonly string[],
   warn: (text: string) => void,
 ): Promise<Record<string, string>> {
-  const named = policyUsers(tables);
+  const named = await admittedUsers(tables, Deadline.in(lookupMs)).catch((error: unknown) => {
+    warn(`the members of the policy table's groups are not known: ${errorText(error)}`);
+    return policyUsers(tables);
+  });
   const users = new Set([...named, ...Object.keys(localAccounts().users)]);
   const homes = [...(await homesOf([...users], warn))].filter(([user, home]) => {
     if (hasHostCredentials(user, named)) return false;
@@ -52,17 +57,25 @@ export function hasHostCredentials(user: string, named: readonly string[]): bool
 
 /** The non-root names that the policy table allows. They include host names, which have no account and so no credentials. */
 export function policyUsers(tables: TableRows): string[] {
-  return enabledRows(tables, 'policy')
-    .filter(({ rule = '' }) => !/deny/i.test(rule))
-    .flatMap(({ name = '' }) => (name !== 'root' && /^\w[\w.@-]*$/.test(name) ? [name] : []));
+  return allowingRules(tables).flatMap(({ name = '' }) => (name !== 'root' && /^\w[\w.@-]*$/.test(name) ? [name] : []));
 }
 
-/** Looks up home directories with getent, since the accounts may be in LDAP. */
+/** Those, and the members of the groups that it allows. Of a group, which may have thousands, only those with a certificate. @throws Error. */
+export async function admittedUsers(tables: TableRows, deadline: Deadline): Promise<string[]> {
+  const groups = groupsIn(allowingRules(tables));
+  if (groups.length === 0) return policyUsers(tables);
+  const certified = await certifiedNames(siteValues(tables).xcatconfdir || configurationDirectory, deadline);
+  const members = (await memberships(certified, groups, deadline)).map(({ user }) => user);
+  return [...new Set([...policyUsers(tables), ...members])].filter((user) => user !== 'root');
+}
+
+function allowingRules(tables: TableRows): Row[] {
+  return enabledRows(tables, 'policy').filter(({ rule = '' }) => !/deny/i.test(rule));
+}
+
+/** The home directories of the users that exist. @throws Error. */
 export async function homeDirectories(users: readonly string[], deadline: Deadline): Promise<Map<string, string>> {
-  if (users.length === 0) return new Map();
-  const { stdout, timedOut } = await run('getent', ['passwd', ...users], { deadline, timeoutMs: 10_000 });
-  if (timedOut) throw new Error('getent passwd does not answer');
-  const accounts = stdout.split('\n').map((line) => line.split(':'));
+  const accounts = await lookUp('passwd', users, deadline);
   return new Map(
     accounts.flatMap(([name = '', , , , , home]) => (home?.startsWith('/') ? [[name, home] as const] : [])),
   );

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import type { Database, Row } from '../database/database';
 
 /** The caller's identity, as xcatd sees it. */
@@ -29,8 +30,15 @@ function byPriority(one: Row, other: Row): number {
   return Number(one.priority) - Number(other.priority);
 }
 
+/** `%GROUP` names the members of that group. */
+function isNamed(name: string, user: string | undefined): boolean {
+  if (user === undefined || !name.startsWith('%')) return name === user;
+  const { stdout } = spawnSync('id', ['--groups', '--name', '--zero', '--', user], { encoding: 'utf8' });
+  return name !== '%' && stdout.split('\0').includes(name.slice(1));
+}
+
 function matches(row: Row, caller: Caller, command: string): boolean {
-  if (row.name && row.name !== '*' && row.name !== caller.name) return false;
+  if (row.name && row.name !== '*' && !isNamed(row.name, caller.name)) return false;
   if (row.host && row.host !== '*' && row.host !== caller.host) return false;
   return !row.commands || row.commands === '*' || row.commands.split(',').includes(command);
 }

@@ -7,11 +7,11 @@ import { readLocalFile } from '../../../host/files/local-file';
 import { parseVirtualAddress } from '../../../host/network/virtual-address';
 import { shellWord } from '../../../host/programs/shell-word';
 import { sharedStorage } from '../../../host/storage/storage';
-import type { Deadline } from '../../../ocf/deadline';
+import { Deadline } from '../../../ocf/deadline';
 import { repairCommandPrefix } from '../../../ocf/failure';
 import { isOlderVersion } from '../../../resources/database/server-kind';
 import type { SavedTables } from '../../../resources/database/tables/table-store';
-import { policyDenialCause } from '../../../resources/services/xcatd/policy';
+import { namesOfRoot, policyDenialCause } from '../../../resources/services/xcatd/policy';
 import type { Row } from '../../../xcat/client';
 import { configurationDirectory } from '../../../xcat/layout';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
@@ -25,6 +25,7 @@ import { readRows, streamRows } from './rows';
 
 // Whether the tables of a backup fit the running pair. corrections.ts deals with the differences that are no obstacle.
 
+const groupLookupMs = 60_000;
 const authorityFile = `${configurationDirectory}/cert/ca.pem`;
 
 /** Returns why a backup cannot be used, by its index alone. `directory` is the shared one. @throws Error; Failure `storage-*`. */
@@ -84,7 +85,7 @@ export async function contentProblem(
   const site = await readRows(restored, 'site');
   const fault =
     (names.includes('site') && siteFault(site, now)) ||
-    (names.includes('policy') && policyFault(await readRows(restored, 'policy')));
+    (names.includes('policy') && (await policyFault(await readRows(restored, 'policy'))));
   if (fault) return problem(fault, 'give an earlier backup');
 
   for (const text of extraVipsOnlyOf(then, now)) {
@@ -108,8 +109,9 @@ function siteFault(site: readonly Row[], now: PairDescription): string | undefin
   return mistake && `in the backup, ${mistake}`;
 }
 
-function policyFault(policy: readonly Row[]): string | undefined {
-  const [denial] = policyDenialCause(policy)?.split(repairCommandPrefix) ?? [];
+async function policyFault(policy: readonly Row[]): Promise<string | undefined> {
+  const ofRoot = await namesOfRoot(policy, Deadline.in(groupLookupMs));
+  const [denial] = policyDenialCause(policy, undefined, ofRoot)?.split(repairCommandPrefix) ?? [];
   return denial && `the backup would lock root out: ${denial}`;
 }
 

@@ -7,7 +7,7 @@ import { nodeAttributes } from '../../../pacemaker/node-attributes';
 import { isValidAt, parseCertificate, tlsFiles, type ValidityPeriod, validityPeriod } from '../../../xcat/certificates';
 import { readTableIfReachable, type SiteTable } from '../../../xcat/client';
 import type { SavedState } from '../../saved-state/saved-state';
-import { policyDenialCause } from './policy';
+import { namesOfRoot, policyDenialCause } from './policy';
 import { siteFault } from './site-faults';
 
 /** How a refusal shows depends on the versions of TLS and of Perl's modules, so an invalid certificate may be behind any of these. */
@@ -76,6 +76,7 @@ async function policyFault(deadline: Deadline): Promise<Failure | undefined> {
   if (!rules) return undefined;
   // xcatd names a client by the reverse lookup of its address, without the domain.
   const { stdout } = await run('getent', ['hosts', '127.0.0.1'], { deadline, timeoutMs: 3000 });
-  const obstacle = policyDenialCause(rules, /^\S+\s+([^\s.]+)/.exec(stdout)?.[1]);
+  const ofRoot = await namesOfRoot(rules, deadline);
+  const obstacle = policyDenialCause(rules, /^\S+\s+([^\s.]+)/.exec(stdout)?.[1], ofRoot);
   return obstacle === undefined ? undefined : new Failure('policy-denies', obstacle);
 }

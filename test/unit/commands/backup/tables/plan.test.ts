@@ -121,6 +121,12 @@ const unusable = [
   ['of a newer xCAT', { versions: { xcatVersion: '2.19.0' } }, [], /upgrade xCAT on both nodes first/],
   ['without a site table', {}, ['site', 'DELETE FROM site'], /has no master/],
   ['with another master', {}, ['site', "UPDATE site SET value = '10.0.0.1'"], /site\.master=10\.0\.0\.1,/],
+  [
+    'that denies the group of root',
+    {},
+    ['policy', "UPDATE policy SET name = '%root', rule = 'deny'"],
+    /root out: rule 1 /,
+  ],
   ['that denies root', {}, ['policy', "UPDATE policy SET rule = 'deny'"], /would lock root out: rule 1 /],
 ] as const;
 

@@ -1,5 +1,8 @@
 import { test } from 'tap';
-import { policyDenialCause } from '../../../../../lib/resources/services/xcatd/policy';
+import { Deadline } from '../../../../../lib/ocf/deadline';
+import { namesOfRoot, policyDenialCause } from '../../../../../lib/resources/services/xcatd/policy';
+import { machine } from '../../../agents/machine';
+import { directoryServer, xcatRelease } from '../../../xcat/files/directory-server';
 
 const root = { priority: '2', name: 'root', rule: 'allow' };
 
@@ -14,6 +17,34 @@ test('an earlier denial, a misspelt rule and a missing rule are named', async (t
   t.match(policyDenialCause([{ ...root, rule: 'alow' }]), /^rule 2 /);
   t.match(policyDenialCause([{ priority: '4', commands: 'lsxcatd', rule: 'allow' }]), /^no policy rule .* run tabdump/);
   t.match(policyDenialCause([{ ...root, host: 'elsewhere' }]), /^no policy rule /);
+});
+
+test("a rule for one of root's groups applies to root, from xCAT 2.19 on", async (t) => {
+  const groups = 'root:x:0:\nwheel:x:10:ann,root\nusers:x:100:ann,rooted\n';
+  const getent = directoryServer({ passwd: 'root:x:0:0::/root:/bin/sh\n', group: groups });
+  const causeOf = async (...rows) => policyDenialCause(rows, undefined, await namesOfRoot(rows, Deadline.in(60_000)));
+  const rule = (name: string, verdict: string) => ({ priority: '1', name, rule: verdict });
+
+  await t.test('2.20.1', async (t) => {
+    machine(t, { files: xcatRelease('2.20.1'), programs: { getent } });
+    for (const name of ['%root', '%wheel']) {
+      t.equal(await causeOf(rule(name, 'allow')), undefined, name);
+      t.match(await causeOf(rule(name, 'deny'), root), /^rule 1 .* priority=0\.5 /, 'the rule stays for the others');
+    }
+    for (const name of ['%users', '%absent', '%']) {
+      t.match(await causeOf(rule(name, 'allow')), /^no policy rule /, name);
+      t.equal(await causeOf(rule(name, 'deny'), root), undefined, name);
+    }
+  });
+  await t.test('2.17.0', async (t) => {
+    machine(t, { files: xcatRelease('2.17.0'), programs: { getent } });
+    t.match(await causeOf(rule('%root', 'allow')), /^no policy rule /);
+  });
+  await t.test('while LDAP hangs', async (t) => {
+    const hanging = (args) => (args.includes('far') ? null : getent(args));
+    machine(t, { files: { '/etc/group': groups }, programs: { getent: hanging }, simulatedTime: true });
+    t.equal(await causeOf(rule('%far', 'deny'), rule('%wheel', 'allow')), undefined);
+  });
 });
 
 test('a rule counts only if it matches the host and the arguments of the queries', async (t) => {
