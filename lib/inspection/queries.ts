@@ -35,6 +35,7 @@ import { certificateFacts } from '../xcat/certificates';
 import { parseCfgloc, readCfgloc } from '../xcat/cfgloc';
 import { databaseInUse, siteOf } from '../xcat/client';
 import { dbServerPaths } from '../xcat/database-servers';
+import { abandonedMarkers } from '../xcat/files/image-markers';
 import { unfinishedImages } from '../xcat/files/images';
 import { missingFiles } from '../xcat/files/missing';
 import { fileTableNames } from '../xcat/files/table-files';
@@ -353,6 +354,9 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       return missingFiles(rows, directory, afterXcatd(deadline));
     }),
     unfinishedImages: listOnActive(async ({ directory }) => unfinishedImages(await fileTables(), directory)),
+    abandonedMarkers: listOnActive(async ({ directory }) =>
+      abandonedMarkers(await fileTables(), directory, afterXcatd(deadline)),
+    ),
     certificates: ofData(async (_, directory) =>
       certificateFacts(directory, deadline, directory && valueIfKnown(await siteTable())?.configDirectory),
     ),

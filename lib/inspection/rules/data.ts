@@ -30,6 +30,7 @@ import {
   wasCopiedBackElsewhere,
 } from '../preconditions';
 import type { Facts } from '../queries';
+import { abandonedMarkerFinding } from './image-markers';
 import { lostStorageAdvice } from './removal';
 import { type SharedLayout, sharePathProblem } from './shareable-paths';
 
@@ -172,6 +173,7 @@ export const dataChecks: readonly Check[] = [
           remedy`unless it is still running, repeat it: ${{ command: `packimage ${shellWord(name)}` }}`,
         ),
       ),
+      ...valueOrSkip(facts.abandonedMarkers).map(abandonedMarkerFinding),
     );
   }),
 ];

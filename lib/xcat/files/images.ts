@@ -88,6 +88,14 @@ export function kernelsInUse(tables: TableRows): { readonly path: string; readon
     .map((image) => ({ path: join(imageDirectory(image, install), 'kernel'), namedBy: `image ${image.imagename}` }));
 }
 
+/** Each diskless image with its rootimgdir. */
+export function disklessImages(tables: TableRows): { readonly name: string; readonly directory: string }[] {
+  const { install } = siteDirectories(tables);
+  return linuxImages(tables)
+    .filter(isDiskless)
+    .map((image) => ({ name: image.imagename ?? '', directory: imageDirectory(image, install) }));
+}
+
 export interface UnfinishedImage {
   readonly name: string;
   readonly path: string;
@@ -95,17 +103,16 @@ export interface UnfinishedImage {
 
 /** The images whose packimage was cut off, or is still running. Network storage other than the shared `directory` is skipped. */
 export function unfinishedImages(tables: TableRows, directory: string): UnfinishedImage[] {
-  const { install } = siteDirectories(tables);
   const skipped = foreignMounts(directory);
-  return linuxImages(tables)
-    .filter(isDiskless)
-    .flatMap((image) =>
-      packedNames.map((file) => ({ name: image.imagename ?? '', path: join(imageDirectory(image, install), file) })),
-    )
+  return disklessImages(tables)
+    .flatMap((image) => packedNames.map((file) => ({ name: image.name, path: join(image.directory, file) })))
     .filter(({ path }) => !leadsIntoAny(path, skipped) && tryCall(() => isUnfinished(path)));
 }
 
-/** packimage makes an archive readable only when it is complete, and mksquashfs writes its superblock last. */
+/**
+ * Before xCAT 2.20, packimage writes in place. It makes an archive readable only when it is complete, and mksquashfs writes its
+ * superblock last.
+ */
 function isUnfinished(path: string): boolean {
   if ((statSync(path).mode & 0o077) === 0) return true;
   return path.endsWith('.sfs') && readAtMost(path, 4).toString() !== 'hsqs';

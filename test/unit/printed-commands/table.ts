@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import { fileAdvice } from '../../../lib/commands/backup/tables/generated-files';
@@ -8,6 +8,7 @@ import { diskNotBlankProblem, setupModeProblem } from '../../../lib/features/drb
 import { bootId } from '../../../lib/host/run-state';
 import { accountDifferences } from '../../../lib/inspection/facts/node-differences';
 import { notInCorosyncFinding } from '../../../lib/inspection/rules/cluster';
+import { abandonedMarkerFinding } from '../../../lib/inspection/rules/image-markers';
 import { mountProblems, remountAdvice } from '../../../lib/inspection/rules/mounts';
 import { resolverFinding } from '../../../lib/inspection/rules/names';
 import { newDomainAdvice } from '../../../lib/inspection/rules/new-domain';
@@ -114,7 +115,46 @@ function renumbering(kind: 'users' | 'groups', table: string, calls: RegExp): Ro
   };
 }
 
+/** What an interrupted packimage has left at `path`, in /install, with these files. */
+function imageMarker(kind: 'lock' | 'statelite', path: string, files: Record<string, string>, renamed = []) {
+  const touch = (hosts: Hosts, time: number) => utimesSync(hosts.path(`shared${path}`), time, time);
+  return {
+    print: () => linesOf(abandonedMarkerFinding({ image: 'a', kind, path, modified: 1000, renamed })),
+    on: 'mn1',
+    prepare(hosts: Hosts) {
+      hosts.write(files);
+      touch(hosts, 1000);
+    },
+    outdatedBy: { 'the start of another packimage': (hosts: Hosts) => touch(hosts, 2000) },
+  } as const;
+}
+
 export const rows: Readonly<Record<string, Row>> = {
+  "removing packimage's lock": {
+    ...imageMarker('lock', '/install/a/.packimage-publish', { 'shared/install/a/.packimage-publish/owner': 'mn1 7' }),
+    source: { 'lib/inspection/rules/image-markers.ts': ['rm -r …'] },
+    effect: { 'shared/install/a/.packimage-publish/owner': undefined },
+    erases: ['shared/install/a/.packimage-publish/owner'],
+  },
+  'putting back the statelite files of an image': {
+    ...imageMarker(
+      'statelite',
+      '/install/a/.statebackup',
+      {
+        'shared/install/a/.statebackup/etc/motd': 'original',
+        'shared/install/a/.statebackup/statelite': 'script',
+        'shared/install/a/etc/motd': 'copy',
+      },
+      [{ from: '/install/a/.statebackup/statelite', to: '/install/a/etc/statelite' }],
+    ),
+    source: { 'lib/inspection/rules/image-markers.ts': ['mv …', 'rsync -rlK'] },
+    effect: {
+      'shared/install/a/etc/motd': 'original',
+      'shared/install/a/etc/statelite': 'script',
+      'shared/install/a/.statebackup/etc/motd': undefined,
+    },
+    keeps: { 'etc/motd': 'copy' },
+  },
   'erasing the signatures of a disk': {
     ...disk,
     print: () => linesOf(diskNotBlankProblem('/dev/sdb', { bytes: diskBytes }, ['swap'], false)),

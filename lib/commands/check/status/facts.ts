@@ -24,11 +24,13 @@ import { ownWritesNotes } from '../../../readiness/comparison/passive-writes-fin
 import { readHeaders, reportKey } from '../../../readiness/comparison/report';
 import { unsettledElsewhere, unsettledFindings } from '../../../readiness/comparison/unsettled-findings';
 import type { Readiness } from '../../../readiness/verdict';
+import { copiedFileTables } from '../../../resources/host-files/file-tables';
 import { readReport } from '../../../resources/host-files/report';
 import { currentRetryText } from '../../../resources/services/actions/with-retries';
 import { updateProblem } from '../../../resources/services/packaged-files/schedule';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { unbootedNodes } from '../../../xcat/client';
+import { type AbandonedMarker, abandonedMarkers } from '../../../xcat/files/image-markers';
 import type { LastBackup } from '../../../xcat/records/last-backup';
 import { imagesToPack } from '../../../xcat/records/unpacked-images';
 import { withFullExitReasons } from '../full-exit-reasons';
@@ -81,6 +83,8 @@ export interface StatusFacts extends Results<ReturnType<typeof commonQueries>> {
   readonly outdatedFiles?: Fact<Finding | undefined>;
   /** The images that have not been packed since a restore. Only a node that has the storage knows them. */
   readonly imagesToPack?: Fact<readonly string[]>;
+  /** What an interrupted packimage has left. Only the active node knows. */
+  readonly abandonedMarkers?: Fact<readonly AbandonedMarker[]>;
   /** The cluster's log on this node. */
   readonly log: ClusterLog;
   /** How the group last came to each node, as that node has published it. */
@@ -121,6 +125,10 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
     imagesToPack: fact(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
       return directory ? imagesToPack(directory, deadline.within(backupRecordMs)) : [];
+    }),
+    abandonedMarkers: fact(async () => {
+      const directory = valueIfKnown(await storage())?.manifest && dataSetInUse()?.directory;
+      return directory ? abandonedMarkers(copiedFileTables(), directory, deadline.within(backupRecordMs)) : [];
     }),
     log,
     moves: once(async () => valueIfKnown(await cluster()) && publishedMoves(deadline)),

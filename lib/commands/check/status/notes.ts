@@ -17,6 +17,7 @@ import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/c
 import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
 import { groupCleanupAdvice, olderDataFinding, wrongDeviceAdvice } from '../../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/host';
+import { abandonedMarkerFinding } from '../../../inspection/rules/image-markers';
 import { incompleteStopFinding } from '../../../inspection/rules/incomplete-stop';
 import {
   deletedAddressFindings,
@@ -60,6 +61,7 @@ export function statusNotes(found: StatusFacts): Note[] {
     ...(found.ownWrites ?? []),
     ...[(found.outdatedFiles && valueIfKnown(found.outdatedFiles)) ?? []].flat(),
     ...unpackedImageFindings((found.imagesToPack && valueIfKnown(found.imagesToPack)) ?? []),
+    ...((found.abandonedMarkers && valueIfKnown(found.abandonedMarkers)) ?? []).map(abandonedMarkerFinding),
   ];
 }
 

@@ -176,6 +176,7 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     outside: { known: [] },
     missingFiles: { known: [] },
     unfinishedImages: { known: [] },
+    abandonedMarkers: { known: [] },
     extraVips: { known: [] },
     atWork: undefined,
     unfinished: { known: false },

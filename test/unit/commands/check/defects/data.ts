@@ -168,6 +168,16 @@ export const dataDefects: readonly Defect[] = [
   {
     id: 'data-missing',
     state: 'warning',
+    evidence: /\/install\/gpu\/\.packimage-publish, which blocks packimage of gpu/,
+    look: () => ({
+      abandonedMarkers: {
+        known: [{ image: 'gpu', kind: 'lock', path: '/install/gpu/.packimage-publish', modified: 1000, renamed: [] }],
+      },
+    }),
+  },
+  {
+    id: 'data-missing',
+    state: 'warning',
     evidence: /\/root\/gpu\.tmpl \(linuximage\.template of gpu\)/,
     look: () => ({
       missingFiles: { known: [{ path: '/root/gpu.tmpl', namedBy: 'linuximage.template of gpu', count: 1 }] },
