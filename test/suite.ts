@@ -43,6 +43,7 @@ export const otherDistributions: readonly string[] = [
 export const extended: readonly string[] = [
   ...otherDistributions,
   // CI has no time for these.
+  'cluster/images',
   'cluster/ordinary-day',
   'cluster/outcomes',
   'cluster/replacement',

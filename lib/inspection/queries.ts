@@ -37,6 +37,7 @@ import { databaseInUse, siteOf } from '../xcat/client';
 import { dbServerPaths } from '../xcat/database-servers';
 import { abandonedMarkers } from '../xcat/files/image-markers';
 import { unfinishedImages } from '../xcat/files/images';
+import { isosOnHost } from '../xcat/files/linked-isos';
 import { missingFiles } from '../xcat/files/missing';
 import { fileTableNames } from '../xcat/files/table-files';
 import { xcatInstallationProblems } from '../xcat/installation';
@@ -346,7 +347,10 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
       const shared = { directory, paths, isAttached: true, cib: await knownCib() };
       const used = await xcatPaths(async (table) => rows[table] ?? []);
       const places = await unsharedPaths(used, shared, afterXcatd(deadline));
-      return mergeUnsharedPaths(places, unmovedFiles(rows, shared));
+      const isos = isosOnHost(directory, paths).map(
+        ({ link, target }) => ({ namedBy: link, path: target, isRemote: false, found: 'other' }) as const,
+      );
+      return mergeUnsharedPaths(places, [...unmovedFiles(rows, shared), ...isos]);
     }),
     /** The files that tables and boot files name, and that do not exist. */
     missingFiles: listOnActive(async ({ directory }) => {

@@ -57,6 +57,7 @@ export type StepId =
   | 'probes'
   | 'host-references'
   | 'late-files'
+  | 'linked-isos'
   | 'first-start';
 
 /** The journal's entry for a step that was begun. */

@@ -16,6 +16,7 @@ import { awaitOtherGuardsStep, guardDiskStep, removeDiskGuardStep } from './step
 import { interfaceNamesStep } from './steps/interfaces';
 import { joinDataSetStep, leaveDataSetStep } from './steps/join';
 import { keepServicesRunningStep } from './steps/keep-services';
+import { linkedIsosStep } from './steps/linked-isos';
 import { mergeLocalWritesStep } from './steps/merge-writes';
 import { finishRestartStep, withNetmaskRestart } from './steps/netmask';
 import { hostReferencesStep } from './steps/new-host';
@@ -66,6 +67,7 @@ export const setupPlan: readonly Step[] = [
   refreshProbesStep,
   firstStartStep,
   mergeLocalWritesStep,
+  linkedIsosStep,
   hostReferencesStep,
   stoppedResourcesStep,
 ];

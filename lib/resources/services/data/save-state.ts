@@ -2,6 +2,7 @@ import { syncFile } from '../../../host/files/atomic-file';
 import { hostsFile } from '../../../host/names/hosts-file';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText, succeeds } from '../../../ocf/failure';
+import { attachedDataSets } from '../../../xcat/attached-data';
 import type { SiteTable } from '../../../xcat/client';
 import { recordMakehostsLines } from '../../saved-state/hosts-entries';
 import { openSavedState } from '../../saved-state/saved-state';
@@ -74,6 +75,8 @@ async function activeNode(deadline: Deadline): Promise<ActiveNode | undefined> {
  */
 export async function flushAfterCommand(say: (line: string) => void, command: string | undefined): Promise<number> {
   try {
+    // The command has done its work, and `check` names a link that stays.
+    if (command === 'copycds') await succeeds(copyLinkedIsos());
     await flushSharedData();
     // During a stop, the agent saves the local files.
     const resource = restoredResource();
@@ -93,6 +96,14 @@ export async function flushAfterCommand(say: (line: string) => void, command: st
   } catch (error) {
     say(errorText(error));
     return 1;
+  }
+}
+
+async function copyLinkedIsos(): Promise<void> {
+  const { copyIso, isosOnHost } = await import('../../../xcat/files/linked-isos.js');
+  for (const { directory, attachments } of attachedDataSets()) {
+    const paths = attachments.map(({ path }) => path);
+    for (const iso of isosOnHost(directory, paths)) await succeeds(copyIso(iso));
   }
 }
 

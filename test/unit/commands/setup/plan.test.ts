@@ -37,6 +37,7 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
         'probes',
         'first-start',
         'late-files',
+        'linked-isos',
         'host-references',
         'not-stopped',
       ],
@@ -83,6 +84,7 @@ test('every step that changes something has an undo, changes only the copy, or c
     'probes',
     'first-start',
     'late-files',
+    'linked-isos',
     'host-references',
     'not-stopped',
   ]);
