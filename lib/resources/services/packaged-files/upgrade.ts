@@ -121,7 +121,7 @@ function removeDropped(path: string, upgrade: Upgrade, changes: FileChanges): vo
 }
 
 function updatePath(path: string, upgrade: Upgrade, changes: FileChanges): void {
-  const { name, digests, links, sources, installed, built } = upgrade;
+  const { name, digests, links, sources, installed, built, former } = upgrade;
   const source = sources[path] ?? '';
   const target = links[path];
   if (entryAt(path)?.isDirectory() && !removeIfEmpty(path)) {
@@ -134,8 +134,10 @@ function updatePath(path: string, upgrade: Upgrade, changes: FileChanges): void 
     changes.install(path, source);
   } else if (entryAt(path)) {
     // Ansible repeats an edit on the passive node after the upgrade, and finds nothing to do on the active one.
-    const isEditRepeated = (modifiedTime(source) ?? 0) > installed && readFileSync(source).equals(readFileSync(path));
-    if (!isEditRepeated)
+    // Without a record, an edit that both copies have is older than the set-up, whatever its time.
+    const edited = modifiedTime(source);
+    const isOwnEdited = edited !== undefined && (!former || edited > installed);
+    if (!isOwnEdited || !readFileSync(source).equals(readFileSync(path)))
       throw new Error(`this host has lost the file of ${name}; put it there, or touch the old one to keep it`);
   }
 }

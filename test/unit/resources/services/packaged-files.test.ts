@@ -381,6 +381,14 @@ test("the first set-up records the files as the site's, whatever their times, un
   t.strictSame(served(), ['2', undefined, '2', 'patched']);
 });
 
+test('a patched file that 0.13.0 has reported as lost on the first host stays, and its package is recorded', async (t) => {
+  const { update, install, state, isDue } = activeNode(t);
+  install(1, first);
+  for (const top of ['/install', '/install.xcatha-local']) write(`${top}/changed`, 'patched', day(5));
+  await state.write('packaged-files', { packages: {}, stamps: [] });
+  t.strictSame([await update(), await isDue(), ...read('/install/changed')], [[], false, 'patched']);
+});
+
 test("a restore keeps the backup's record, so that newer packages arrive", async (t) => {
   const { update, setUp, state } = await upgradedNode(t);
   await state.write('site', {});
