@@ -62,6 +62,11 @@ const exported: PathColumn = {
   ...data,
   parse: (value) => /(?<=^|:\/?)(\/[^/$#|:]+(?=\/|$))+/.exec(value)?.slice(0, 1) ?? [],
 };
+/** The root of a statelite node is below `netboot` in this directory, unless the value begins with two slashes. */
+const nfsRoots: PathColumn = {
+  ...data,
+  parse: (value) => pathsInValue('', value.startsWith('//') ? value.slice(1) : join(value, 'netboot')),
+};
 
 /** By table, the columns with paths; of the site table, the keys. copycds sets otherpkgdir and rootimgdir without creating them. */
 const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = {
@@ -87,7 +92,7 @@ const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = 
   kitrepo: { kitrepodir: {} },
   postscripts,
   prescripts: { begin: scriptsIn('prescripts'), end: scriptsIn('prescripts') },
-  noderes: { tftpdir: data },
+  noderes: { tftpdir: data, nfsdir: nfsRoots },
   nodehm: { cmdmapping: {} },
   firmware: { cfgfile: {} },
   iscsi: { file: data },

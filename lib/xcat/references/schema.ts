@@ -37,6 +37,7 @@ export const serverColumns: Readonly<Record<string, ServerColumns>> = {
   statelite: { key: 'node', texts: ['statemnt'] },
   nics: { key: 'node', texts: ['nicextraparams'] },
   routes: { key: 'routename', lists: ['gateway'] },
+  virtsd: { key: 'node', texts: ['location'] },
   vm: { key: 'node', texts: ['storage', 'cfgstore'] },
   vmmaster: { key: 'name', texts: ['storage'] },
 };
