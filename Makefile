@@ -49,7 +49,7 @@ OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
 
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
-.PHONY: help build runnable install uninstall deb rpm npm-tree lint format reference unit test test-ci test-all test-kernel test-versions sweep demo bench campaign campaign-report clean xcat-double
+.PHONY: help build runnable install uninstall deb rpm npm-tree lint format reference unit test test-ci test-all test-kernel test-versions test-xcat-names sweep demo bench campaign campaign-report clean xcat-double
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -213,7 +213,7 @@ test: ## run lint, the unit tests and, as root, one real pair (FILES='cluster/ti
 test-ci: build/js/.stamp $(LAB_TREES) ## run the container tests that CI runs after make test (as root)
 	node build/js/test/run.js ci
 
-test-all: ## run both, and every other container test; resumes at the same commit (as root)
+test-all: $(if $(LAB_XCAT),test-xcat-names) ## run both, and every other container test; resumes at the same commit (as root)
 	ALL=1 $(MAKE) --no-print-directory test
 
 test-kernel: build/js/.stamp trees ## run the tests on nodes with their own kernels: DRBD, NFS, power cuts, SBD, AppArmor; resumes at the same commit (as root; FILES=)
@@ -224,6 +224,9 @@ test-versions: ## run the tests with other versions of the programs that xcatha 
 	    echo "make test-versions installs programs from conda-forge, and needs micromamba in PATH for that; see docs/lab.md" >&2; exit 1; }
 	$(MAKE) --no-print-directory build/js/.stamp trees build/node.stamp
 	RESUME=1 node build/js/test/run.js $(if $(FILES),,versions)
+
+test-xcat-names: build/js/.stamp ## fail for each name of the xCAT in LAB_XCAT=directory that xcatha neither handles nor dismisses (no root, no lab)
+	node build/js/test/xcat-names/main.js '$(LAB_XCAT)'
 
 # A staged RUNTIME=node installation, for the conformance tests.
 build/node.stamp: build/node/xcatha build/node/THIRD-PARTY-NOTICES $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/networkmanager/* packaging/units/*) $(PAGES)

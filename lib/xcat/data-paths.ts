@@ -36,6 +36,12 @@ const settings = {
 
 export type TableWithPaths = keyof typeof settings;
 
+/** Whether a column, or a key of the site table, is one of those. */
+export function isPathSetting(table: string, column: string): boolean {
+  const byKind = Object.entries(settings).find(([name]) => name === table)?.[1] ?? {};
+  return Object.values(byKind).flat().includes(column);
+}
+
 /** All paths in these tables, each once. */
 export async function configuredPaths(
   read: (table: TableWithPaths) => Promise<readonly Row[]>,

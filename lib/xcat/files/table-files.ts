@@ -104,6 +104,11 @@ const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = 
 
 export const tablesWithPaths = Object.keys(columns);
 
+/** Whether a column, or a key of the site table, names files. */
+export function namesFiles(table: string, column: string): boolean {
+  return Object.hasOwn(columns[table] ?? {}, column);
+}
+
 /** Reduces a table to the enabled rows that name files. Of the nodes that name the same ones, the first is enough. */
 export function pathRows(table: string, rows: readonly Row[]): Row[] {
   const enabled = rows.filter(isRowEnabled);

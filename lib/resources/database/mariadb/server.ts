@@ -14,7 +14,7 @@ import { type AskServer, isOlderVersion, type ServerKind } from '../server-kind'
 import { classifyError, errorBoilerplate } from './errors';
 import { configuredErrorLog } from './locations';
 
-const namesOfUnit: UnitNames = {
+export const namesOfUnit: UnitNames = {
   debian: ['mariadb', 'mysql'],
   redHat: ['mariadb', 'mysqld'],
   suse: ['mariadb', 'mysql'],

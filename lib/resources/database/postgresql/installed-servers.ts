@@ -14,7 +14,7 @@ import type { Server } from '../server-kind';
 // PostgreSQL on distributions with RPM: the distribution's own package, and those of the PostgreSQL project (PGDG). Several versions of
 // the latter can be installed side by side, each with its own unit, programs and data directory (docs/xcat.md, section 3).
 
-const distributionUnit = 'postgresql';
+export const distributionUnit = 'postgresql';
 
 /** The installed PGDG versions that have this program, the newest first. */
 export function pgdgVersions(program = 'postgres'): string[] {
