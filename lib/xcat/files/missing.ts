@@ -53,8 +53,8 @@ export function missingFileLines(files: readonly NeededFile[]): string[] {
   return files.length > mostLines ? [...lines, `${files.length - mostLines} more files are missing`] : lines;
 }
 
-/** Each match ends with the name of a kernel, a shim, an initrd or a root image. */
-const loading = String.raw`^\s*(kernel|shim|linux(efi|16)?|initrd(efi|16)?|imgfetch(\s+-n\s+\S+)?)\s+\K\S+|\b(initrd|imgurl|image)=\K[^\s"]*/[^\s"]+`;
+/** Each match ends with the name of a kernel, a shim, an initrd, a root image or Ubuntu's ISO. */
+const loading = String.raw`^\s*(kernel|shim|linux(efi|16)?|initrd(efi|16)?|imgfetch(\s+-n\s+\S+)?)\s+\K\S+|\b(initrd|imgurl|image)=\K[^\s"]*/[^\s"]+|\burl=\K\S+/install\.iso\b`;
 
 /** Returns the files that the boot files load from the management node, each with the alphabetically first of those. @throws Error. */
 async function bootTargets(directories: ServedDirectories, deadline: Deadline): Promise<NeededFile[]> {

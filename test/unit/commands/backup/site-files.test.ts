@@ -154,6 +154,18 @@ test('missing files are listed with the attribute or file that refers to them', 
   t.equal((await missing()).length, 9);
 });
 
+test("Ubuntu's ISO is missing only if a node is set to install from it", async (t) => {
+  const { directory, install, tftp, tables } = livedInFiles(t);
+  const missing = async () => (await missingFiles(tables, directory, Deadline.in(60_000))).map(({ path }) => path);
+  const iso = 'ubuntu24.04/x86_64/install.iso';
+  writeFiles(install, { [iso]: '-> /root/of-the-other-host.iso' });
+  t.strictSame(await missing(), []);
+  writeFiles(tftp, {
+    'xcat/ipxe/nodes/cn6': `imgargs kernel netboot=url url=http://[2001:db8::1]:80${install}/${iso} quiet\n`,
+  });
+  t.strictSame(await missing(), [`${install}/${iso}`]);
+});
+
 test('a file whose name xcatd has garbled is not called missing', async (t) => {
   const { directory, tables } = livedInFiles(t);
   const notification = [{ filename: '/root/J??rg.pm' }, { filename: '/root/absent.pm' }];
