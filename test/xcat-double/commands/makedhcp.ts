@@ -3,7 +3,13 @@ import { siteValue, siteValues } from '../database/site';
 import { chooseBackend } from '../services/dhcp-backend';
 import { iscServer } from '../services/dhcp-isc';
 import { keaServer } from '../services/dhcp-kea';
-import { guessedInterfaces, hasForeignGateway, namedInterfaces, servedSubnets } from '../services/dhcp-networks';
+import {
+  guessedInterfaces,
+  hasForeignGateway,
+  namedInterfaces,
+  relayedSubnets,
+  servedSubnets,
+} from '../services/dhcp-networks';
 import type { DhcpHost, DhcpServer } from '../services/dhcp-server';
 import { sharedSecret } from '../services/omapi-key';
 import { localAddresses, resolve } from '../system/addresses';
@@ -59,7 +65,8 @@ async function makeConfiguration(
     const advice = 'Set site.dhcpinterfaces to the intended provisioning interface.';
     throw new Error(`Unable to infer local Kea DHCP interfaces. ${advice}`);
   }
-  const subnets = servedSubnets(networks, site, interfaces, node);
+  const relayed = backend === 'kea' ? relayedSubnets(networks, site) : [];
+  const subnets = [...servedSubnets(networks, site, interfaces, node), ...relayed];
   for (const { network } of subnets) {
     if (network.dynamicrange) continue;
     const advice = 'If hardware discovery is being used, a dynamic range is required.';
@@ -100,8 +107,12 @@ async function manageHosts({ args, database, output }: Context, server: DhcpServ
   const attributes = await attributeReader(database);
   const hasXnba = existsSync(`${(await siteValue(database, 'tftpdir')) || '/tftpboot'}/xcat/xnba.kpxe`);
   for (const name of known) {
-    const { netboot = '', tftpserver, xcatmaster } = attributes(name);
-    const boot = { netboot: hasXnba ? netboot : '', nextServer: await serverAddress(tftpserver, xcatmaster) };
+    const { netboot = '', currstate = '', tftpserver, xcatmaster } = attributes(name);
+    const boot = {
+      netboot: hasXnba || netboot === 'ipxe' ? netboot : '',
+      state: currstate,
+      nextServer: await serverAddress(tftpserver, xcatmaster),
+    };
     // A mac may be given as "mac!name|mac!name": the first is the node's own.
     hosts.push({ name, mac: macs.get(name)?.split(/[|!]/)[0] ?? '', address: await resolve(name), ...boot });
   }

@@ -1,9 +1,12 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
+import { localAddresses } from '../system/addresses';
+import { networkOf } from '../system/ipv4';
 import { pause } from '../system/pause';
 import { mustRun as answerOf, run } from '../system/run';
 import { type DhcpHost, type DhcpServer, setAside } from './dhcp-server';
+import { type KeaClass, nodeClasses } from './kea-classes';
 import {
   CONTROL_SOCKET,
   ddnsConfiguration,
@@ -11,6 +14,7 @@ import {
   type KeaConfiguration,
   keaConfiguration,
   type Reservation,
+  withClasses,
   withoutHosts,
   withReservations,
 } from './kea-conf';
@@ -53,7 +57,7 @@ export function keaServer(secret: string): DhcpServer {
     async mustRun() {
       if (!(await isActive(unit))) throw new Error(`${unit} is not running. Please start the Kea DHCP service.`);
     },
-    put: (hosts) => change((configuration) => withReservations(configuration, hosts.flatMap(reservation))),
+    put: (hosts) => change((configuration) => withHosts(configuration, hosts)),
     remove: (names) => change((configuration) => withoutHosts(configuration, names)),
     async lookUp(names) {
       const configuration = read();
@@ -65,20 +69,32 @@ export function keaServer(secret: string): DhcpServer {
   };
 }
 
-/** Brings a part up with the configuration that has been written. */
+/** Brings a part up with the configuration that has been written. systemd learns nothing of a reload. The DDNS server has no socket. */
 async function serve(part: Part): Promise<void> {
   const unit = unitOf(part);
-  if ((await isActive(unit)) && ((await systemctl('reload', unit)) || (part === 'kea-dhcp4' && (await reload()))))
-    return;
+  if (part === 'kea-dhcp4' && (await isActive(unit)) && (await reload())) return;
   await systemctl('reset-failed', unit);
   if (!(await systemctl('restart', unit))) throw new Error(`Failed to restart ${unit}.`);
 }
 
+function withHosts(configuration: KeaConfiguration, hosts: readonly DhcpHost[]): KeaConfiguration {
+  const own = localAddresses();
+  const classesOf = (host: DhcpHost): KeaClass[] => {
+    // The first one, which is the host's own even while it holds a virtual address.
+    const facing = own.find(
+      ({ address, netmask }) => networkOf(address, netmask) === networkOf(host.address ?? address, netmask),
+    );
+    return nodeClasses(host, facing?.address ?? '');
+  };
+  const names = hosts.map(({ name }) => name);
+  return withClasses(withReservations(configuration, hosts.flatMap(reservation)), names, hosts.flatMap(classesOf));
+}
+
 /** A host without an address has no subnet, so it is silently skipped. */
-function reservation({ name, mac, address, netboot }: DhcpHost): Reservation[] {
+function reservation({ name, mac, address, nextServer, state }: DhcpHost): Reservation[] {
   if (address === undefined) return [];
-  const bootFile = netboot === 'pxe' && { 'boot-file-name': 'pxelinux.0' };
-  return [{ hostname: name, 'hw-address': mac.toLowerCase(), 'ip-address': address, ...bootFile }];
+  const boot = { ...(nextServer && { 'next-server': nextServer }), ...(state === 'boot' && { 'boot-file-name': '' }) };
+  return [{ hostname: name, 'hw-address': mac.toLowerCase(), 'ip-address': address, ...boot }];
 }
 
 function read(): KeaConfiguration {
@@ -95,6 +111,7 @@ async function write(part: Part, configuration: object, beforeReplacing = () => 
     const account = await keaAccount();
     if (account) chownSync(candidate, 0, account.group);
     chmodSync(candidate, account ? 0o640 : 0o644);
+    if (part === 'kea-dhcp4') await passToPerl(candidate);
     await validate(part, candidate, account?.name);
     beforeReplacing();
     renameSync(candidate, fileOf(part));
@@ -102,6 +119,13 @@ async function write(part: Part, configuration: object, beforeReplacing = () => 
     rmSync(candidate, { force: true });
     throw error;
   }
+}
+
+/** Calls the method with which the real one checks a file, from a module that it loads anew for each command. */
+async function passToPerl(file: string): Promise<void> {
+  const call = 'print xCAT::DHCP::Backend::Kea->validate_dhcp4_config(shift)->{error}';
+  const error = await answerOf('perl', ['-I/opt/xcat/lib/perl', '-MxCAT::DHCP::Backend::Kea', '-e', call, file]);
+  if (error) throw new Error(error);
 }
 
 /** Runs Kea's check under the server's account. As root, it would accept files that the server cannot access. */

@@ -64,6 +64,24 @@ export function servedSubnets(
   });
 }
 
+/** The networks behind a relay. They have no interface, and only the servers that the tables name. */
+export function relayedSubnets(networks: readonly NetworkRow[], site: ReadonlyMap<string, string>): Subnet[] {
+  return networks
+    .filter(({ mgtifname }) => mgtifname?.includes('!remote!'))
+    .map((network) => {
+      const servers = (attribute: string) => (network[attribute] || site.get(attribute) || '').replaceAll(master, '');
+      return {
+        network,
+        interface: '',
+        nextServer: servers('tftpserver'),
+        gateway: servers('gateway'),
+        nameServers: servers('nameservers'),
+        timeServers: servers('ntpservers'),
+        logServers: servers('logservers'),
+      };
+    });
+}
+
 const master = '<xcatmaster>';
 
 /** The interfaces that site.dhcpinterfaces names for this node. `isHere`: whether a name or an address is this node's. */

@@ -7,8 +7,10 @@ export interface DhcpHost {
   readonly name: string;
   readonly mac: string;
   readonly address: string | undefined;
-  /** Its boot method; empty where the tftp directory lacks xNBA, without which the real one names no boot file for a host. */
+  /** Its boot method; empty where the tftp directory lacks xNBA, without which the real one names a boot file only for iPXE. */
   readonly netboot: string;
+  /** Its chain.currstate. */
+  readonly state: string;
   /** Its own noderes.tftpserver or xcatmaster, as an address. */
   readonly nextServer: string | undefined;
 }

@@ -1,5 +1,6 @@
 import { networkOf, prefixLength } from '../system/ipv4';
 import type { DhcpSetup, Subnet } from './dhcp-networks';
+import { type KeaClass, optionDefinitions } from './kea-classes';
 
 /** Where Kea answers to commands; its packages allow no other place. */
 export const CONTROL_SOCKET = '/run/kea/kea4-ctrl-socket';
@@ -9,12 +10,17 @@ export interface Reservation {
   readonly hostname: string;
   readonly 'hw-address': string;
   readonly 'ip-address': string;
+  readonly 'next-server'?: string;
   readonly 'boot-file-name'?: string;
 }
 
 /** The part of Kea's configuration that is read again. */
 export interface KeaConfiguration {
-  readonly Dhcp4: { readonly subnet4: readonly KeaSubnet[]; readonly [more: string]: unknown };
+  readonly Dhcp4: {
+    readonly subnet4: readonly KeaSubnet[];
+    readonly 'client-classes'?: readonly KeaClass[];
+    readonly [more: string]: unknown;
+  };
 }
 
 interface KeaSubnet {
@@ -27,7 +33,7 @@ interface KeaSubnet {
 export function keaConfiguration({ domain, leaseTime, subnets }: DhcpSetup): KeaConfiguration {
   return {
     Dhcp4: {
-      'interfaces-config': { interfaces: [...new Set(subnets.map((subnet) => subnet.interface))] },
+      'interfaces-config': { interfaces: [...new Set(subnets.flatMap((subnet) => subnet.interface || []))] },
       'control-socket': { 'socket-type': 'unix', 'socket-name': CONTROL_SOCKET },
       'lease-database': { type: 'memfile', name: '/var/lib/kea/kea-leases4.csv' },
       'valid-lifetime': Number(leaseTime),
@@ -35,6 +41,7 @@ export function keaConfiguration({ domain, leaseTime, subnets }: DhcpSetup): Kea
       'reservations-out-of-pool': true,
       'match-client-id': false,
       authoritative: true,
+      'option-def': optionDefinitions,
       'dhcp-ddns': { 'enable-updates': true },
       'ddns-qualifying-suffix': `${domain}.`,
       subnet4: subnets.map((subnet, index) => keaSubnet(subnet, index + 1, domain)),
@@ -56,7 +63,7 @@ function keaSubnet(subnet: Subnet, id: number, domain: string): KeaSubnet {
   const { network, nextServer, gateway, nameServers, timeServers, logServers } = subnet;
   const { net = '', mask = '', dynamicrange = '' } = network;
   const options: Record<string, string> = {
-    ...(gateway && { routers: gateway }),
+    routers: gateway,
     'domain-name': domain,
     'domain-search': domain,
     'domain-name-servers': nameServers,
@@ -66,10 +73,9 @@ function keaSubnet(subnet: Subnet, id: number, domain: string): KeaSubnet {
   return {
     id,
     subnet: `${net}/${prefixLength(mask)}`,
-    interface: subnet.interface,
-    'next-server': nextServer,
-    'boot-file-name': 'xcat/xnba.kpxe',
-    'option-data': Object.entries(options).map(([name, data]) => ({ name, data })),
+    ...(subnet.interface && { interface: subnet.interface }),
+    ...(nextServer && { 'next-server': nextServer }),
+    'option-data': Object.entries(options).flatMap(([name, data]) => (data ? { name, data } : [])),
     pools: dynamicrange
       .split(';')
       .filter(Boolean)
@@ -95,7 +101,18 @@ export function withReservations(
 
 /** The same configuration without the hosts of these names. */
 export function withoutHosts(configuration: KeaConfiguration, names: readonly string[]): KeaConfiguration {
-  return names.reduce((changed, hostname) => without(changed, { hostname }), configuration);
+  return names.reduce((changed, hostname) => without(changed, { hostname }), withClasses(configuration, names, []));
+}
+
+/** The same configuration with these classes in place of those that the named nodes had. Kea accepts no empty list of them. */
+export function withClasses(
+  { Dhcp4: { 'client-classes': earlier = [], ...rest } }: KeaConfiguration,
+  names: readonly string[],
+  classes: readonly KeaClass[],
+): KeaConfiguration {
+  const replaced = new Set(names);
+  const all = [...classes, ...earlier.filter((one) => !replaced.has(one['user-context']?.['xcat-node']))];
+  return { Dhcp4: { ...rest, ...(all.length > 0 && { 'client-classes': all }) } };
 }
 
 /** The host of that name, if it has a reservation. */
