@@ -142,6 +142,8 @@ export const runFiles = {
   // These are outside `runStateDirectory`.
   /** The drop-in that systemd has loaded for each unit, because asking systemd slows a takeover. */
   loadedUnits: '/run/xcatha-units.json',
+  /** What systemd reads in place of a unit's environment files, if one of them is on the shared data. */
+  unitEnvironment: (unit: string) => `/run/xcatha-environment.${unit}`,
   /** Overrides HOST_KEYS for xcatha-ssh@.service. Written whenever its socket starts, which it does with sshd. */
   sshKeyOptions: '/run/xcatha-ssh-keys',
   /** The options, addresses and program link of xcatha-tftp.service. */

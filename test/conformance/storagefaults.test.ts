@@ -59,6 +59,35 @@ test('a pause of the storage fails no monitor, and a stop waits for its end', as
   await storage.remove(node);
 });
 
+test('a stop of xcatd on hung storage does not block systemd, and xcatd has the variables of all its files', async (t) => {
+  const agents = await lab;
+  const { node } = agents;
+  const [storage] = storages;
+  const dropIns = '/etc/systemd/system/xcatd.service.d';
+  await storage.prepare(node);
+  for (const agent of members) await succeed(t, agents, agent, 'start');
+  await node.writeFile('/etc/xcat/xcatroot.env', 'OF_XCAT=shared\nOF_SITE=replaced\n');
+  await node.writeFile('/run/site.env', 'OF_SITE=own');
+  await node.run(['mkdir', '-p', dropIns]);
+  await node.writeFile(`${dropIns}/10-site.conf`, '[Service]\nEnvironmentFile=/run/site.env\n');
+  await node.run(['sh', '-ec', 'systemctl daemon-reload; systemctl restart xcatd']);
+  const variables = await node.run([
+    'sh',
+    '-c',
+    'tr "\\0" "\\n" </proc/$(cat /run/xcatd.pid)/environ | grep ^OF_ | sort',
+  ]);
+  t.equal(variables, 'OF_SITE=own\nOF_XCAT=shared\n');
+  await node.run(['sh', '-ec', `rm -r ${dropIns} /run/site.env /etc/xcat/xcatroot.env; systemctl daemon-reload`]);
+
+  await storage.injectFault(node);
+  const stop = 'systemctl stop --no-block xcatd; sleep 1; systemctl show --property=ActiveState xcatd';
+  const answer = await node.exec(['timeout', '20', 'sh', '-ec', stop]);
+  await recovers(agents, storage);
+  t.match(answer, { code: 0, stdout: /^ActiveState=(deactivating|inactive)/ }, 'systemd answers during the stop');
+  for (const agent of [...members].reverse()) await succeed(t, agents, agent, 'stop');
+  await storage.remove(node);
+});
+
 test('stop fails while an xcatd process is blocked on hung storage', async (t) => {
   const agents = await lab;
   const { node } = agents;

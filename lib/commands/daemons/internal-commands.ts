@@ -104,7 +104,7 @@ const roles: Readonly<Record<string, Role>> = {
     return (await import('./boot-cleanup.js')).runBootCleanup(say);
   },
 
-  // Started by hooks in the units of the DHCP, DNS and console servers.
+  // Started by hooks in the units of xcatd, and of the DHCP, DNS and console servers.
   async dhcp({ args, say }) {
     const { correctDhcpConfiguration } = await import('../../resources/services/dhcp/configuration.js');
     for (const line of await correctDhcpConfiguration(args[0])) say(line);
@@ -114,6 +114,9 @@ const roles: Readonly<Record<string, Role>> = {
   },
   async dns({ say }) {
     for (const line of await (await import('../../resources/services/dns/addresses.js')).correctRunningDns()) say(line);
+  },
+  async 'unit-environment'({ args: [unit = ''], say }) {
+    return (await import('../../resources/services/unit-environment.js')).copyUnitEnvironment(unit, say);
   },
   async 'unit-started'({ args: [unit = ''] }) {
     await (await import('../../resources/services/actions/review-config.js')).execStartPostHook(unit);

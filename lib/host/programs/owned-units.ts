@@ -113,6 +113,7 @@ function currentUnits(known: readonly OwnedUnit[]): OwnedUnit[] {
 export async function releaseUnits(units: readonly string[], deadline: Deadline, reload = true): Promise<void> {
   const owned = units.filter((unit) => existsSync(dropInFile(unit)));
   for (const unit of units.filter((each) => existsSync(dropInDirectory(each)))) removeDropIn(dropInFile(unit));
+  for (const unit of owned) removeFile(runFiles.unitEnvironment(unit));
   if (clusterManagedUnits().length === 0) {
     const files = listDir(runtimeDirectory).map((name) => join(runtimeDirectory, name, isolateDropIn));
     for (const file of files.filter(existsSync)) removeDropIn(file);

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { dropInFiles, iniValues } from '../files/ini-file';
 import { readTextFile, textLines } from '../files/text-file';
@@ -17,6 +18,8 @@ export interface UnitDefinition {
   readonly startCommands: readonly string[];
   /** Those that systemd has read when it comes to the cluster's drop-in, which can therefore replace them. */
   readonly replaceableCommands: readonly string[];
+  /** Likewise its EnvironmentFile= lines. */
+  readonly replaceableEnvironmentFiles: readonly string[];
 }
 
 /**
@@ -36,7 +39,26 @@ export function unitDefinition(name: string): UnitDefinition {
     type: values(dropIns, 'Type').at(-1) ?? 'simple',
     startCommands: values(dropIns, 'ExecStart'),
     replaceableCommands: values(earlier, 'ExecStart'),
+    replaceableEnvironmentFiles: values(earlier, 'EnvironmentFile'),
   };
+}
+
+/** The path or pattern in an EnvironmentFile= line of a unit, with systemd's usual specifiers expanded. */
+export function environmentPath(entry: string, unit: string): string {
+  const [prefix = unit, instance = ''] = unit.split('@');
+  const specifiers: Readonly<Record<string, string>> = {
+    '%%': '%',
+    '%n': `${unit}.service`,
+    '%N': unit,
+    '%p': prefix,
+    '%i': instance,
+    '%H': hostname(),
+    '%h': '/root',
+    '%E': '/etc',
+    '%S': '/var/lib',
+    '%t': '/run',
+  };
+  return entry.replace(/^-/, '').replace(/%./g, (specifier) => specifiers[specifier] ?? specifier);
 }
 
 /** A file that its generator has created but not yet filled counts as missing. Any other empty file is a mask. */

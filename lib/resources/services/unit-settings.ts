@@ -1,5 +1,8 @@
+import { isBelow } from '../../host/files/paths';
 import type { OwnedUnit } from '../../host/programs/owned-units';
-import { type UnitDefinition, unitDefinition } from '../../host/programs/unit-definition';
+import { environmentPath, type UnitDefinition, unitDefinition } from '../../host/programs/unit-definition';
+import { runFiles } from '../../host/run-state';
+import { standardPaths } from '../../xcat/layout';
 import { catalogue, serviceNames, unitsOf } from './catalogue';
 import { initScriptSettings, wrapsInitScript } from './dhcp/dhcpd';
 import { controlledUnits, type ServiceInstance } from './selection';
@@ -37,10 +40,25 @@ function settingsFor(definition: UnitDefinition): string[] {
     // also refuses an administrator's start, so the monitor ends a crash loop instead. [Service] takes only this older name of the limit.
     ...(supervisor === 'systemd' ? ['Restart=always', 'RestartSec=1s', 'StartLimitInterval=0'] : []),
     ...(data && data.directories.length > 0 ? ['ExecStop='] : []),
+    ...environmentSettings(definition, data?.directories ?? []),
     ...(settings?.(definition) ?? []),
     ...(hooks?.(definition) ?? []),
     ...(generator ? [`ExecStartPost=-${hookCommand('unit-started', unit)}`] : []),
   ];
   // systemd refuses to load a oneshot unit that is to be restarted.
   return definition.type === 'oneshot' ? lines.filter((line) => !line.startsWith('Restart')) : lines;
+}
+
+/**
+ * systemd itself reads a unit's environment files, before each of its commands, and would hang with the storage. xcatd has one in /etc/xcat
+ * from xCAT 2.20. A process of the unit therefore copies them at each start (unit-environment.ts).
+ */
+function environmentSettings({ name, replaceableEnvironmentFiles }: UnitDefinition, own: readonly string[]): string[] {
+  const shared = [...standardPaths('sqlite'), ...own];
+  if (!replaceableEnvironmentFiles.some((entry) => isBelow(environmentPath(entry, name), shared))) return [];
+  return [
+    'EnvironmentFile=',
+    `EnvironmentFile=-${runFiles.unitEnvironment(name)}`,
+    `ExecCondition=${hookCommand('unit-environment', name)}`,
+  ];
 }

@@ -1,6 +1,8 @@
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { cleanUpAfterCrash } from '../../../lib/commands/daemons/boot-cleanup';
+import { runInternalCommand } from '../../../lib/commands/daemons/internal-commands';
+import { readLocalFile } from '../../../lib/host/files/local-file';
 import { noLog } from '../../../lib/ocf/log';
 import { chooseDhcp } from '../../../lib/resources/services/dhcp/dhcpd';
 import { ownedUnits } from '../../../lib/resources/services/unit-settings';
@@ -153,4 +155,48 @@ test('Kea is chosen only from xCAT 2.18 on, whatever the site table says', async
     t.strictSame([chosen(version), chosen(version, 'kea')], ['isc', 'isc'], version);
   for (const version of ['2.18', '2.19.0', '3.0.0', 'unknown'])
     t.strictSame([chosen(version), chosen(version, 'isc')], ['kea', 'isc'], version);
+});
+
+const environmentCopy = '/run/xcatha-environment.xcatd';
+const sysconfig = 'EnvironmentFile=-/etc/sysconfig/xcat';
+const withSharedFile = { [packaged('xcatd')]: service('EnvironmentFile=-/etc/xcat/xcatroot.env', sysconfig) };
+
+async function copyEnvironment() {
+  const said: string[] = [];
+  const code = await runInternalCommand(['unit-environment', 'xcatd'], (text) => said.push(text));
+  return { code, said: said.join(''), lines: readLocalFile(environmentCopy)?.split('\n').filter(Boolean) };
+}
+
+test('systemd reads a copy in place of an environment file on the shared data', async (t) => {
+  const { lines } = await boot(t, 'xcatd', withSharedFile);
+  t.strictSame(keyed(lines, 'EnvironmentFile'), ['EnvironmentFile=', `EnvironmentFile=-${environmentCopy}`]);
+  t.match(keyed(lines, 'ExecCondition'), [/"unit-environment" "xcatd"$/]);
+});
+
+test('a unit whose environment files are all local keeps them', async (t) => {
+  const { lines } = await boot(t, 'xcatd', { [packaged('xcatd')]: service(sysconfig) });
+  t.strictSame([...keyed(lines, 'EnvironmentFile'), ...keyed(lines, 'ExecCondition')], []);
+});
+
+test("the copy has the replaced files in systemd's order, as they are at each start", async (t) => {
+  await boot(t, 'xcatd', {
+    ...withSharedFile,
+    [ofSite('xcatd', '10-site.conf')]: service('EnvironmentFile=/etc/%N.d/*.env', 'EnvironmentFile=-/etc/absent'),
+    [ofSite('xcatd', 'override.conf')]: service('EnvironmentFile=/etc/later'),
+    '/etc/xcat/xcatroot.env': 'XCATROOT=/opt/xcat',
+    '/etc/sysconfig/xcat': 'A=1\n',
+    '/etc/xcatd.d/b.env': 'A=3\n',
+    '/etc/xcatd.d/a.env': 'A=2\n',
+    '/etc/later': 'A=4\n',
+  });
+  t.strictSame(await copyEnvironment(), { code: 0, said: '', lines: ['XCATROOT=/opt/xcat', 'A=1', 'A=2', 'A=3'] });
+  t.equal(statSync(environmentCopy).mode & 0o777, 0o600);
+  rmSync('/etc/xcat/xcatroot.env');
+  t.strictSame((await copyEnvironment()).lines, ['A=1', 'A=2', 'A=3']);
+  rmSync('/etc/xcatd.d', { recursive: true });
+  t.match(
+    await copyEnvironment(),
+    { code: 255, said: '/etc/xcatd.d/*.env' },
+    'a missing required file fails the start',
+  );
 });
