@@ -37,6 +37,8 @@ export interface ProblemDetails {
   readonly unit?: string | undefined;
   /** The part of the message that says on which port or address the service does not listen. */
   readonly notListening?: string | undefined;
+  /** The service is going to replace the process that it has lost. */
+  readonly isBeingReplaced?: boolean | undefined;
 }
 
 /** Copies the fields of a problem, so that it can be stored as JSON. */

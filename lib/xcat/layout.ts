@@ -27,6 +27,12 @@ export function installedVersion(): string | undefined {
   return parseXcatVersion(readLocalFile(versionFile) ?? '');
 }
 
+/** An unknown version counts as recent. Throws system errors. */
+export function isXcatAtLeast(major: number, minor: number): boolean {
+  const [ownMajor = Number.POSITIVE_INFINITY, ownMinor = 0] = installedVersion()?.match(/\d+/g)?.map(Number) ?? [];
+  return ownMajor > major || (ownMajor === major && ownMinor >= minor);
+}
+
 /** Extracts the version from the text of `versionFile`. */
 export function parseXcatVersion(text: string): string | undefined {
   return /'Version '\s*\.\s*'(\d[^'\s]*)'/.exec(text)?.[1];

@@ -8,12 +8,13 @@ let lab: Lab;
 let node: LabNode;
 
 const main = 'xcatd: SSL listener';
+const installMonitor = 'xcatd: install monitor';
 const children = [
   'xcatd: Command log writer',
   'xcatd: DB Access',
   'xcatd: Discovery worker',
   'xcatd: UDP listener',
-  'xcatd: install monitor',
+  installMonitor,
 ];
 
 test('the unit has the same essential settings as the real one', async (t) => {
@@ -55,7 +56,17 @@ test('stop ends all processes, and start returns once xcatd listens', async (t) 
   t.equal((await node.readFile(`/proc/${await pidOf(main)}/comm`)).trim(), 'xcatd: SSL list');
 });
 
-for (const child of children) {
+test('a dead install monitor is replaced', async (t) => {
+  const [before, first] = [await pidOf(main), await pidOf(installMonitor)];
+  await node.run(['kill', '-9', first]);
+  const hasPort = async () => (await ports()).includes('tcp 0.0.0.0:3002');
+  await waitUntil(async () => !(await hasPort()), 120_000, 'its port is closed');
+  await waitUntil(hasPort, 120_000, 'its port is open again');
+  t.not(await pidOf(installMonitor), first);
+  t.equal(await pidOf(main), before);
+});
+
+for (const child of children.filter((title) => title !== installMonitor)) {
   test(`if ${child} dies, it is not restarted and the unit stays active`, async (t) => {
     await node.run(['kill', '-9', await pidOf(child)]);
     const gone = child === 'xcatd: UDP listener' ? [child, 'xcatd: Discovery worker'] : [child];
@@ -64,7 +75,7 @@ for (const child of children) {
     t.same(await processes(), left);
     t.equal((await show('ActiveState')).ActiveState, 'active');
     t.match(await xcat(node, ['lsxcatd', '-d']), { code: 0, stdout: 'dbengine=SQLite\n' });
-    t.equal((await ports()).includes('tcp 0.0.0.0:3002'), child !== 'xcatd: install monitor');
+    t.ok((await ports()).includes('tcp 0.0.0.0:3002'));
     t.equal((await ports()).includes('tcp 127.0.0.1:3003'), child !== 'xcatd: Command log writer');
     if (child === 'xcatd: Discovery worker')
       await t.resolves(

@@ -23,7 +23,6 @@ async function lostChildren(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(agents, 'start', alone));
   const children: readonly [words: string[], what: string, id: string, says: RegExp][] = [
     [['--full', '^xcatd: DB Access'], 'DB Access', 'xcatd-child', /"xcatd: DB Access"/],
-    [['--full', '^xcatd: install monitor'], 'install monitor', 'xcatd-child', /"xcatd: install monitor"/],
     [['--full', '^xcatd: UDP listener'], 'UDP listener', 'xcatd-child', /"xcatd: UDP listener" and "xcatd: Disc/],
     [['in.tftpd'], 'in.tftpd', 'xcatd-tftp', /in\.tftpd \(udp port 69\)/],
   ];
@@ -37,6 +36,21 @@ async function lostChildren(t: Test, agents: AgentNode): Promise<void> {
     await agents.node.run(['systemctl', 'restart', 'xcatd']);
     succeeds(t, await monitorUntil(agents, 0), 'after a restart of xcatd, as the cluster does it, all is well');
   }
+  await lostInstallMonitor(t, agents);
+}
+
+/** From xCAT 2.19, xcatd replaces this one process, here after 5 s or more. */
+async function lostInstallMonitor(t: Test, agents: AgentNode): Promise<void> {
+  const { node } = agents;
+  const isReplaced = !/'2\.1[0-8]\./.test(await node.readFile('/opt/xcat/lib/perl/xCAT/Version.pm'));
+  // For its first seconds, any missing process may still appear.
+  const isOld = async () => (await node.exec(['pgrep', '--older', '6', '--full', '^xcatd: SSL listener'])).code === 0;
+  await waitUntil(isOld, 120_000, 'xcatd has finished its start');
+  await node.run(['pkill', '-KILL', '--full', '^xcatd: install monitor']);
+  const first = await act(agents, 'monitor', alone);
+  t.equal(first.code === 1, !isReplaced, 'the monitor fails only if xcatd does not replace its install monitor');
+  if (!isReplaced) await node.run(['systemctl', 'restart', 'xcatd']);
+  succeeds(t, await monitorUntil(agents, 0));
 }
 
 async function stopped(t: Test, agents: AgentNode): Promise<void> {

@@ -1,4 +1,5 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
@@ -6,6 +7,8 @@ import { catalogue } from '../../../lib/resources/services/catalogue';
 import { saveChanges } from '../../../lib/resources/services/data/save-state';
 import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
 import { type Row, siteOf } from '../../../lib/xcat/client';
+import { versionFile } from '../../../lib/xcat/layout';
+import { findXcatProcesses } from '../../../lib/xcat/processes';
 import { portMistake, siteKeys } from '../../../lib/xcat/working-site';
 import { sourceTree } from '../support';
 import { machine, type Program } from './machine';
@@ -150,6 +153,36 @@ test('an xcatd that has started without its install monitor is restarted only af
   mn1.systemd.end('flash');
   t.strictSame(await run('monitor'), success);
   t.equal(restarts(), 1);
+});
+
+/** A node with this version of xCAT, whose install monitor has just died. */
+async function withoutInstallMonitor(t: Test, version: string) {
+  const running = await node(t);
+  mkdirSync(dirname(versionFile), { recursive: true });
+  writeFileSync(versionFile, `my $version = 'Version ' . '${version}';`);
+  const [pid] = findXcatProcesses((words) => words === 'xcatd: install monitor');
+  running.mn1.systemd.kill(pid);
+  return running;
+}
+
+test('up to xCAT 2.18, a dead install monitor fails the monitor at once', async (t) => {
+  const { run } = await withoutInstallMonitor(t, '2.18.2');
+  t.match(await run('monitor', 0), { code: 1, reason: /^\[xcatd-child\] .*install monitor", and does not replace it/ });
+});
+
+test('from xCAT 2.19, xcatd gets the time of a restart to replace its install monitor', async (t) => {
+  const { run } = await withoutInstallMonitor(t, '2.19.0');
+  const notYet = 'xcatd has lost "xcatd: install monitor", and has not replaced it yet';
+  for (const depth of [0, 10] as const)
+    t.match(await run('monitor', depth), { code: 190, reason: `[service-restarting] ${notYet}` });
+  writeFileSync('/proc/uptime', '3301.00 900.00\n');
+  t.match(await run('monitor', 0), { code: 1, reason: `[xcatd-child] ${notYet}` });
+});
+
+test('the loss of another process is not waited for together with that of the install monitor', async (t) => {
+  const { mn1, run } = await withoutInstallMonitor(t, '2.20.1');
+  mn1.systemd.kill(findXcatProcesses((words) => words === 'xcatd: DB Access')[0]);
+  t.match(await run('monitor', 0), { code: 1, reason: 'xcatd has lost "xcatd: DB Access", and does not replace it' });
 });
 
 test('after the repair, xcatd is not restarted in maintenance', async (t) => {

@@ -7,6 +7,7 @@ import { readSite } from '../database/site';
 import { pause } from '../system/pause';
 import { schemaModules } from '../system/schema-modules';
 import { startWorker } from './child';
+import { InstallMonitor } from './install-monitor';
 import { Requests } from './requests';
 import { endOlderDaemon, takePort } from './takeover';
 import { stopTftpd } from './tftpd';
@@ -31,11 +32,14 @@ export async function runMainProcess(): Promise<void> {
   // Without a port for one of these two, the real daemon runs without it.
   const hasInstallPort = Number(site.get('xcatiport')) > 0;
   const hasLogPort = !Number.isNaN(Number(site.get('xcatlport') ?? 0));
-  const workers = await Promise.all([
-    startWorker(titles.database),
-    startWorker(titles.udp),
-    ...(hasInstallPort ? [startWorker(titles.installMonitor)] : []),
-    ...(hasLogPort ? [startWorker(titles.commandLog)] : []),
+  const installMonitor = new InstallMonitor();
+  const [workers] = await Promise.all([
+    Promise.all([
+      startWorker(titles.database),
+      startWorker(titles.udp),
+      ...(hasLogPort ? [startWorker(titles.commandLog)] : []),
+    ]),
+    hasInstallPort && installMonitor.start(),
   ]);
   process.env.XCATD_CERTIFICATES = `${site.get('xcatconfdir') || configurationDirectory}/cert`;
   const requests = new Requests(Number(site.get('xcatmaxconnections')) || CONNECTIONS);
@@ -47,7 +51,10 @@ export async function runMainProcess(): Promise<void> {
   let signals = 0;
   process.on('SIGTERM', () => {
     signals++;
-    if (signals === 1) void endInOrder(server, requests, workers, pidFile, hurry.signal);
+    if (signals === 1) {
+      const all = [...workers, installMonitor.release() ?? []].flat();
+      void endInOrder(server, requests, all, pidFile, hurry.signal);
+    }
     // The second one is systemd's own, right after that of ExecStop. On a busy machine it comes during the last wait.
     if (signals > 2) hurry.abort();
   });

@@ -4,7 +4,7 @@ import { recentLogMs, unitError, wasStoppedOnRequest } from '../../../host/progr
 import { unitProcesses } from '../../../host/programs/unit-processes';
 import { unitStateSummary } from '../../../host/programs/units';
 import type { ActionContext } from '../../../ocf/agent';
-import type { Deadline } from '../../../ocf/deadline';
+import { type Deadline, waitUntil } from '../../../ocf/deadline';
 import { type Problem, succeeds, toProblem } from '../../../ocf/failure';
 import { databaseInUse, readSite } from '../../../xcat/client';
 import { xcatdUnit } from '../../../xcat/layout';
@@ -41,7 +41,7 @@ export async function investigateCause(
   database: DatabaseQuestions,
   context: ActionContext,
 ): Promise<Observation> {
-  const { name, service, loss, isCritical } = symptoms;
+  const { name } = symptoms;
   const problem = problemOf(symptoms);
   if (!problem) return symptoms;
   const investigation: Investigation = { symptoms, problem, since, expectedState, database, context };
@@ -56,13 +56,26 @@ export async function investigateCause(
   if (hasKnownCause(afterWait)) return afterWait;
 
   const fault = wait.fault ?? (await findSharedFault(investigation));
+  // Only now, because with a mistake in the site table no replacement would come.
+  if (!fault && problem.details?.isBeingReplaced) return awaitReplacement(investigation);
+  return addFinalFacts(afterWait, { ...wait, ...(fault && { fault }) }, investigation);
+}
+
+/** For a problem that no restart has ended. */
+async function addFinalFacts(
+  afterWait: Observation,
+  { restart, fault }: RestartWait,
+  investigation: Investigation,
+): Promise<Observation> {
+  const { symptoms, problem, expectedState, context } = investigation;
+  const { service, loss, isCritical } = symptoms;
   const wouldFail = isCritical && !fault;
   if (wouldFail && (await isProblemOutdated(investigation))) return markChanged(investigation);
 
-  const mayBeStopped = wouldFail && wait.restart === 'none' && problem.id === 'service-down';
+  const mayBeStopped = wouldFail && restart === 'none' && problem.id === 'service-down';
   const observation = {
     ...afterWait,
-    isLooping: wait.restart === 'looping',
+    isLooping: restart === 'looping',
     wasStopped: mayBeStopped && (await awaitsStart(service, expectedState, context)),
     sharedFault: await withLoggedError(service, fault, context.deadline),
     loss: wouldFail ? await withLoggedError(service, loss, context.deadline) : loss,
@@ -109,6 +122,14 @@ function observationAfter(restart: Restart, investigation: Investigation): Obser
   if (restart === 'over') return markChanged(investigation);
   if (restart === 'unfinished') return markRestarting(investigation);
   return investigation.symptoms;
+}
+
+/** Waits briefly for a process that the service replaces by itself. After that, the wait counts like a restart. */
+async function awaitReplacement(investigation: Investigation): Promise<Observation> {
+  const { symptoms, expectedState, context } = investigation;
+  const isOver = () => !serviceProblem(symptoms.service, expectedState, listeningPorts())?.details?.isBeingReplaced;
+  const patience = context.deadline.reserving(finalCheckMs).within(replacementMs);
+  return (await waitUntil(isOver, patience, pollMs)) ? markChanged(investigation) : markRestarting(investigation);
 }
 
 /** Records that the service is being restarted, and adds to its symptoms for how long. The first call starts the count at `since`. */
@@ -161,6 +182,8 @@ async function withLoggedError(
 /** Time of a monitor reserved for a final check of services that were being restarted, ms. */
 const finalCheckMs = 3000;
 const pollMs = 300;
+/** xcatd waits 5 s for its first replacement of a process, and looks at the time every 5 s. */
+const replacementMs = 12_000;
 /** This many automatic restarts within this time are a crash loop. */
 const crashLoop = { restarts: 4, seconds: 60 };
 

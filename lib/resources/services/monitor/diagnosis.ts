@@ -63,7 +63,9 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
     result: 'degraded',
     ids: ['service-restarting'],
     reason: ({ name, problem, restartSeconds = maxRestartSeconds }) =>
-      problem && restartSeconds < maxRestartSeconds && `${name} is being restarted`,
+      problem &&
+      restartSeconds < maxRestartSeconds &&
+      (problem.details?.isBeingReplaced ? problem.message : `${name} is being restarted`),
   },
   {
     when: 'The shared data explains its problem, or it has failed to start on two nodes',

@@ -11,7 +11,7 @@ import {
 import { unitProcesses } from '../../../host/programs/unit-processes';
 import { Failure, type Problem } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
-import { xcatdUnit } from '../../../xcat/layout';
+import { isXcatAtLeast, xcatdUnit } from '../../../xcat/layout';
 import { findXcatProcesses } from '../../../xcat/processes';
 import { type Service, unitFields } from '../service';
 
@@ -46,6 +46,7 @@ export const xcatdPsTitles = [
   'xcatd: Command log writer',
 ] as const;
 
+const installMonitorTitle = xcatdPsTitles[4];
 const lastTitles = [xcatdPsTitles[0], xcatdPsTitles[1]];
 
 export const tftpPort = 69;
@@ -78,7 +79,8 @@ function problemAmong(
   // The remaining processes are ending.
   if (titledProcesses[0] === undefined)
     return new Failure('service-down', `xcatd: its main process "${xcatdPsTitles[0]}" is gone`);
-  const lost = xcatdPsTitles.filter((_title, index) => titledProcesses[index] === undefined);
+  const missing = xcatdPsTitles.filter((_title, index) => titledProcesses[index] === undefined);
+  const lost = missing.filter((title) => title !== installMonitorTitle || !replacesInstallMonitor());
   if (lost.length > 0) {
     const titles = lost.map((title) => `"${title}"`).join(' and ');
     return new Failure('xcatd-child', `xcatd has lost ${titles}, and does not replace it`);
@@ -87,23 +89,39 @@ function problemAmong(
   if (stopped) {
     return new Failure('xcatd-hung', `xcatd hangs: its process ${stopped.pid} is stopped (SIGSTOP): ${stopped.title}`);
   }
-  for (const [port, owner] of [
-    [site.xcatdPort, xcatdPsTitles[0]],
-    [site.installPort, xcatdPsTitles[4]],
-  ] as const) {
-    if (ports.heldBy(pids, 'tcp', port)) continue;
-    // xcatd reads its ports when it starts, which may have been before or after the site table was last read here.
-    const owners = processes.filter(({ title }) => title.startsWith(owner)).map(({ pid }) => pid);
-    if (listenersOfPids(owners).some(({ protocol }) => protocol === 'tcp')) continue;
-    const holder = portOwnerText('tcp', port);
-    if (holder) return new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
-    return new Failure('xcatd-child', `xcatd does not hold tcp port ${port}`);
-  }
+  const portProblem =
+    missingPort(site.xcatdPort, xcatdPsTitles[0], pids, ports) ??
+    missingPort(site.installPort, installMonitorTitle, pids, ports);
+  if (portProblem) return portProblem;
+  if (missing.length > 0) return installMonitorGap();
   if (tftp && !ports.heldBy([...pids, ...unitProcesses(tftpUnit)], 'udp', tftpPort)) {
     const text = `xcatd has lost its in.tftpd (udp port ${tftpPort}), and does not replace it: no node can boot`;
     return new Failure('xcatd-tftp', text);
   }
   return undefined;
+}
+
+/** `owner` is the title of the process that is to listen. */
+function missingPort(port: number, owner: string, pids: readonly number[], ports: ListeningPorts): Failure | undefined {
+  if (ports.heldBy(pids, 'tcp', port)) return undefined;
+  // xcatd reads its ports when it starts, which may have been before or after the site table was last read here.
+  const owners = pids.filter((pid) => commandLine(pid).startsWith(owner));
+  if (listenersOfPids(owners).some(({ protocol }) => protocol === 'tcp')) return undefined;
+  const holder = portOwnerText('tcp', port);
+  if (holder) return new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
+  // The processes for its connections have the install monitor's title, and may outlive it.
+  if (owner === installMonitorTitle && replacesInstallMonitor()) return installMonitorGap();
+  return new Failure('xcatd-child', `xcatd does not hold tcp port ${port}`);
+}
+
+/** xcatd does so at once, or after 5 s or more if that process has run for less than a minute. No other process is replaced. */
+function replacesInstallMonitor(): boolean {
+  return isXcatAtLeast(2, 19);
+}
+
+function installMonitorGap(): Failure {
+  const text = `xcatd has lost "${installMonitorTitle}", and has not replaced it yet`;
+  return new Failure('xcatd-child', text).withDetails({ isBeingReplaced: true });
 }
 
 /** The process that listens on a port, for messages; undefined when none does. */
