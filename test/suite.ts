@@ -90,6 +90,7 @@ export const extended: readonly string[] = [
   'cluster/after-fence',
   'cluster/database-files',
   'cluster/dhcp',
+  'cluster/kea',
   'cluster/host-edits',
   'cluster/hosts-lines',
   'cluster/keep-address',

@@ -139,6 +139,7 @@ const table = {
   'luggage-lost': degraded,
   'root-key-unlisted': degraded,
   'config-invalid': degraded,
+  'dhcp-host-address': degraded,
   'files-unreadable': degraded,
   'config-rejected': { ...degraded, cause: 'shared data' },
   'config-replaced': degraded,

@@ -133,6 +133,10 @@ const roles: Readonly<Record<string, Role>> = {
   async guard({ args: [command = '', where], say }) {
     return (await import('./admit-command.js')).admitCommand(command, where === 'in-xcatd', say);
   },
+  /** Prints what it has corrected in the file that makedhcp is about to install, or why it has failed. */
+  async 'new-kea-file'({ args: [path = ''], say }) {
+    return (await import('./new-kea-file.js')).runNewKeaFile(path, say);
+  },
   async 'update-hosts'({ args: [command = '', ...words], say }) {
     return (await import('./admit-command.js')).admitCommand(command, true, say, words);
   },

@@ -24,15 +24,27 @@ const includeLimit = 200_000;
 
 /** Reads files with all that they include. Missing files are left out. @throws Error that names a file and a limit; as readLocalFile. */
 export function readConfigFiles(...paths: readonly string[]): ConfigFiles {
+  return withIncludes(paths, { read: readConfigFile, expand: (pattern) => expandGlob(pattern, []) });
+}
+
+/** Like readConfigFiles, among texts that have been read already. */
+export function selectConfigFiles(path: string, texts: Readonly<Record<string, string>>): ConfigFiles {
+  return withIncludes([path], {
+    read: (one) => texts[one],
+    expand: (pattern) => filterByGlob(pattern, Object.keys(texts)),
+  });
+}
+
+function withIncludes(paths: readonly string[], source: FileSource): ConfigFiles {
   const files = new Map<string, string>();
   const read = (path: string) => {
-    const text = files.get(path) ?? readConfigFile(path);
+    const text = files.get(path) ?? source.read(path);
     if (text !== undefined) files.set(path, text);
     return text;
   };
   for (const path of paths) {
     if (!/include/i.test(read(path) ?? '')) continue;
-    const tokens = new IncludeFollower(path, { read, expand: (pattern) => expandGlob(pattern, []) }).tokens();
+    const tokens = new IncludeFollower(path, { ...source, read }).tokens();
     // Only the side effect is needed: going through the tokens reads each included file.
     while (!tokens.next().done);
   }

@@ -21,6 +21,7 @@ import { isMoving } from '../../resources/host-files/used-paths';
 import { catalogue } from '../../resources/services/catalogue';
 import { daemonConfigs, includedFiles } from '../../resources/services/data/daemon-configs';
 import { savedFiles } from '../../resources/services/data/saved-files';
+import { keaHookFile } from '../../resources/services/dhcp/kea-hook';
 import { customApacheFiles } from '../../resources/services/web-configuration';
 import { commandGuardFiles } from '../../resources/services/xcatd/command-guard';
 import { attachedDataSets } from '../../xcat/attached-data';
@@ -246,7 +247,12 @@ async function linksIn(
 /** Local files that xcat-vip and the NFS server's takeover change on the active node. */
 const editedFiles = ['/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/exports', '/etc/exports.d'];
 /** Those, the files that follow the active node, and those of the set-up. */
-const agentFiles = [...savedFiles.flatMap(({ paths = [] }) => paths), ...editedFiles, ...commandGuardFiles];
+const agentFiles = [
+  ...savedFiles.flatMap(({ paths = [] }) => paths),
+  ...editedFiles,
+  ...commandGuardFiles,
+  keaHookFile,
+];
 
 /** What is attached now, and what the agents carry to the next active node. */
 export function pathsThatFailOver(): string[] {

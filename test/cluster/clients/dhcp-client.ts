@@ -43,6 +43,37 @@ for attempt in range(10):
 sys.exit('no DHCP server answers')
 `;
 
+/**
+ * Sends one DHCPDISCOVER, and prints the senders of all offers. Arguments: the interface, the hardware address, and for a relay agent its
+ * address and the server.
+ */
+const offerCounter = `
+import json, os, socket, struct, sys
+nic, mac, *relay = sys.argv[1:]
+agent, server = relay or ('0.0.0.0', '255.255.255.255')
+client = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+for flag in (socket.SO_REUSEADDR, socket.SO_BROADCAST): client.setsockopt(socket.SOL_SOCKET, flag, 1)
+client.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, nic.encode())
+client.bind((agent, 67 if relay else 68))
+def discover():
+    number = os.urandom(4)
+    head = struct.pack('!4B4s2H12x4s', 1, 1, 6, 0, number, 0, 0x8000, socket.inet_aton(agent))
+    card = bytes.fromhex(mac.replace(':', '')).ljust(208, b'\\0')
+    client.sendto(head + card + b'\\x63\\x82\\x53\\x63\\x35\\x01\\x01\\xff', (server, 67))
+    return number
+for attempt in range(10):
+    number, senders = discover(), []
+    client.settimeout(3)
+    try:
+        while True:
+            answer, (sender, port) = client.recvfrom(2048)
+            if answer[4:8] == number: senders.append(sender)
+            client.settimeout(1.5)
+    except TimeoutError:
+        if senders: break
+print(json.dumps(senders))
+`;
+
 const servers = ['identifier', 'nextServer', 'nameServer', 'timeServer', 'logServer'] as const;
 
 export type Lease = Readonly<Record<'address' | 'gateway' | (typeof servers)[number], string>>;
@@ -59,6 +90,11 @@ export async function renewLease(site: Site, mac: string, { address, identifier 
   await ip('add');
   const renewed = outside.run(['python3', '-c', program, 'eth0', mac, '', address, identifier]);
   return JSON.parse(await renewed.finally(() => ip('delete')));
+}
+
+/** The sender of each offer that one request gets. `relay`: the address of a relay agent that the client outside has, and its server. */
+export async function offerSenders(site: Site, mac: string, nic = 'eth0', ...relay: string[]): Promise<string[]> {
+  return JSON.parse(await site.lab.outside.run(['python3', '-c', offerCounter, nic, mac, ...relay]));
 }
 
 /** Every server that the lease names has this address. */

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { runInternalCommand } from '../../../lib/commands/daemons/internal-commands';
 import { unitProcesses } from '../../../lib/host/programs/unit-processes';
 import { serviceFacts } from '../../../lib/inspection/facts/service-states';
 import { Deadline } from '../../../lib/ocf/deadline';
@@ -16,6 +17,7 @@ import { cacheDiagnosis } from '../../../lib/resources/services/faults/diagnosis
 import { sharedFault } from '../../../lib/resources/services/faults/shared-fault';
 import { startedState } from '../../../lib/resources/services/started-services';
 import { xcatdPsTitles } from '../../../lib/resources/services/xcatd/service';
+import { vipState } from '../../../lib/resources/vip/state';
 import { siteOf } from '../../../lib/xcat/client';
 import { type Machine, machine, type Program, unshareFor } from './machine';
 
@@ -237,6 +239,22 @@ test('a reload that Kea has refused is reported until it loads the files', async
   }
   world.journal = 'Started kea-dhcp4.service.\n';
   t.strictSame([await run('monitor', 10), isAccepted()], [success, true]);
+});
+
+test("a configuration of Kea that names the host is reported, even after Kea's reload, until it is corrected", async (t) => {
+  const { world, run } = await withKea(t);
+  vipState.remember('xcat-vip', { address: { nic: 'eth0', ip: '10.0.0.100', prefix: 24 } });
+  const include = '/etc/kea/subnets.json';
+  writeFileSync(keaFile, `{ "Dhcp4": { "subnet4": <?include "${include}"?> } }`);
+  writeFileSync(include, '[ { "subnet": "10.0.0.0/24", "next-server": "10.0.0.1" } ]');
+  world.journal = 'INFO DHCP4_CONFIG_COMPLETE\n';
+  const says = "Kea's configuration names 10.0.0.1 instead of 10.0.0.100; run systemctl reload kea-dhcp4";
+  t.equal((await serviceFacts())[0].problem, says);
+  for (const time of ['first', 'second'])
+    t.strictSame(await run('monitor', 10), { code: 190, reason: `[dhcp-host-address] ${says}` }, time);
+  t.equal(await runInternalCommand(['new-kea-file', keaFile], t.comment), 0);
+  t.match(read(include), '"next-server": "10.0.0.100"');
+  t.strictSame([await run('monitor', 10), (await serviceFacts())[0].problem], [success, undefined]);
 });
 
 /** A line of Kea's log file, which has the local time. */

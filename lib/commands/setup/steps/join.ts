@@ -17,6 +17,12 @@ import { readHeaders, reportKey } from '../../../readiness/comparison/report';
 import { clearFailedDrill } from '../../../readiness/failed-drill';
 import { release } from '../../../release';
 import {
+  installKeaHook,
+  isKeaHookOutdated,
+  keaHookFile,
+  removeKeaHook,
+} from '../../../resources/services/dhcp/kea-hook';
+import {
   installCommandGuard,
   outdatedGuardFiles,
   removeCommandGuard,
@@ -73,11 +79,13 @@ export const joinDataSetStep: Step<JoinMemo> = {
     const nightly = await planNightlyBackup(context, stopped.includes(nightlyTimer));
     if (nightly.problems.length > 0) return StepPlan.impossible(...nightly.problems);
     const guardFiles = outdatedGuardFiles().map(({ file }) => file);
-    if (isEntered && stopped.length + guardFiles.length === 0)
+    const lacksKeaHook = isKeaHookOutdated();
+    if (isEntered && !lacksKeaHook && stopped.length + guardFiles.length === 0)
       return StepPlan.done(`${nodeRecordFile(context.directory, node).path} is up to date`);
     return StepPlan.todo(
       ...(isEntered ? [] : [`write ${nodeRecordFile(context.directory, node).path} and /var/lib/xcatha/set.json`]),
       ...guardFiles.map((file) => `write ${file}, so that xCAT's commands fail while this node is passive`),
+      ...(lacksKeaHook ? [`write ${keaHookFile}, so that makedhcp gives Kea the virtual addresses`] : []),
       ...stopped.map((timer) => `systemctl start ${timer}`),
       ...nightly.plan,
     );
@@ -93,6 +101,7 @@ export const joinDataSetStep: Step<JoinMemo> = {
     const record = { ...recordOf(context), joined: Math.floor(Date.now() / 1000) };
     await (relayed ? askActiveNode(node, 'record', { record }) : putNodeRecord(directory, node, record));
     await installCommandGuard();
+    await installKeaHook();
     // At boot they start together with Pacemaker.
     await startTriggers(timers, Deadline.in(hostOperationMs));
     if (before) await succeeds(replaceOldReport(node));
@@ -116,6 +125,7 @@ export async function replaceOldReport(node: string): Promise<void> {
 
 async function endDutiesOfMember(): Promise<void> {
   removeCommandGuard();
+  removeKeaHook();
   await stopTrigger(nightlyTimer, Deadline.in(hostOperationMs));
   await stopTrigger(retryTimer, Deadline.in(hostOperationMs));
   await stopComparing(Deadline.in(hostOperationMs));

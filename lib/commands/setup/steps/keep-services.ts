@@ -13,12 +13,15 @@ import { isNonXcatd, type NonXcatdService, startService } from '../../../resourc
 import { catalogue, needsOwnPackage, serviceNames } from '../../../resources/services/catalogue';
 import { daemonConfigs, readdressDaemon } from '../../../resources/services/data/daemon-configs';
 import { savedFiles } from '../../../resources/services/data/saved-files';
+import { dropLostKeaAddresses } from '../../../resources/services/dhcp/configuration';
+import { kea } from '../../../resources/services/dhcp/kea';
 import { correctDnsConfiguration } from '../../../resources/services/dns/addresses';
 import { updateVipRecords } from '../../../resources/services/dns/vip-records';
 import { makeExportsPermanent } from '../../../resources/services/nfs/exports';
 import { applyDhcpChoice, chooseServices, type ServiceInstance } from '../../../resources/services/selection';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { readSite, type SiteTable } from '../../../xcat/client';
+import { unitNames } from '../../../xcat/distribution';
 import { localHostAddressing } from './attributes';
 import { originalUnitStates } from './restore-units';
 import { applyExports, placesOf, restoreExports, serviceOperationMs } from './service-state';
@@ -103,15 +106,13 @@ async function startStandalone(
   const configuration = daemonConfigs(site).find((config) => config.service.units[0] === main);
   // The cluster never ran this configuration, so the next step restores the service as it was.
   if (configuration?.state === 'edited') return;
-  for (const unit of service.units) {
-    const settings = catalogue[service.name].settings?.(unitDefinition(unit)) ?? [];
-    if (settings.length > 0) say(`${unit} is configured for xCAT in ${await installDropIn(unit, settings, deadline)}`);
-  }
+  await keepUnitSettings(service, say, deadline);
   const changesDns = service.name === 'named' && !context.kept;
   if (changesDns) await correctDnsConfiguration(site, deadline);
   const addressing =
     !context.kept && (await localHostAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] }));
   if (addressing) await readdressDaemon(main, site, addressing.exchange, deadline);
+  if (unitNames(kea.server).includes(main)) await dropLostKeaAddresses();
   const basis = configuration?.state === 'unused' ? 'madeAnew' : 'asItIs';
   const running = await startService(service, site, basis, { deadline, log: noLog, retries: 1, retryDelayMs: 0 });
   await enableAtBoot(running?.units ?? [], deadline);
@@ -120,4 +121,15 @@ async function startStandalone(
       ? await updateVipRecords(site, deadline, [context.journal.options.hostname ?? []].flat())
       : [];
   for (const failure of failures) warn(`DNS was not updated: ${failure}`);
+}
+
+async function keepUnitSettings(
+  { name, units }: ServiceInstance,
+  say: StepIo['say'],
+  deadline: Deadline,
+): Promise<void> {
+  for (const unit of units) {
+    const settings = catalogue[name].settings?.(unitDefinition(unit)) ?? [];
+    if (settings.length > 0) say(`${unit} is configured for xCAT in ${await installDropIn(unit, settings, deadline)}`);
+  }
 }

@@ -1,10 +1,13 @@
 import { basename } from 'node:path';
 import { uptimeSeconds } from '../../../host/clock';
+import { selectConfigFiles } from '../../../host/files/config-files';
+import { lockHolder } from '../../../host/lock';
 import { errorLine } from '../../../host/programs/error-line';
 import { isAlive, openFiles, processStartTime } from '../../../host/programs/processes';
 import { type RunOptions, run } from '../../../host/programs/run';
 import { unitName } from '../../../host/programs/unit-files';
 import { unitProcesses } from '../../../host/programs/unit-processes';
+import { locks } from '../../../host/run-state';
 import type { ActionContext } from '../../../ocf/agent';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { errorText, type Problem } from '../../../ocf/failure';
@@ -74,30 +77,56 @@ export async function execStartPostHook(unit: string): Promise<void> {
 export async function reviewConfiguration(
   service: ServiceInstance,
   site: SiteTable,
-  { instance, node, deadline, log }: ActionContext,
+  context: ActionContext,
 ): Promise<ConfigReview | undefined> {
+  const { deadline, log } = context;
   const { name } = service;
   try {
     const current = await readConfiguration(service, site, deadline);
-    const { reviewed, refusal } = diagnosesOf(instance)[name] ?? {};
-    if (!current || reviewed === current.digest + current.zoneDigest || isGeneratorRunning(name)) return {};
-    const { isSound, isLoaded, ...review } = await examine(service, current, deadline, refusal);
-    // A checker that ran out of time has not accepted anything.
-    if (review.objection?.id === 'config-invalid' || deadline.passed()) return review;
-    const savedState = await openSavedState(node, deadline);
-    const former = savedState && (await readAcceptedConfig(service, savedState));
-    // No hook notices a reload. named reloads without a zone that it cannot read, but may not start without it.
-    const isAccepted = former
-      ? former.digest === current.digest || (isLoaded && !review.objection)
-      : isSound || isLoaded;
-    return { ...review, accepted: isAccepted ? current : undefined };
+    if (!current || isGeneratorRunning(name)) return {};
+    const review = await reviewChange(service, current, context);
+    const objection = review.objection ?? (await addressProblem(service, current, deadline));
+    return objection ? { ...review, objection } : review;
   } catch (error) {
     log.warning(`the configuration of ${name} was not checked: ${errorText(error)}`);
     return undefined;
   }
 }
 
-/** For `status` and `check`: what the service would reject at its next start. Changes nothing, and never throws. */
+/** @throws Failure `storage-*`. */
+async function reviewChange(
+  service: ServiceInstance,
+  current: Configuration,
+  { instance, node, deadline }: ActionContext,
+): Promise<ConfigReview> {
+  const { reviewed, refusal } = diagnosesOf(instance)[service.name] ?? {};
+  if (reviewed === current.digest + current.zoneDigest) return {};
+  const { isSound, isLoaded, ...review } = await examine(service, current, deadline, refusal);
+  // A checker that ran out of time has not accepted anything.
+  if (review.objection?.id === 'config-invalid' || deadline.passed()) return review;
+  const savedState = await openSavedState(node, deadline);
+  const former = savedState && (await readAcceptedConfig(service, savedState));
+  // No hook notices a reload. named reloads without a zone that it cannot read, but may not start without it.
+  const isAccepted = former ? former.digest === current.digest || (isLoaded && !review.objection) : isSound || isLoaded;
+  return { ...review, accepted: isAccepted ? current : undefined };
+}
+
+/**
+ * Only Kea can read its configuration past its unit's hooks. A running xcatha-setup is left to finish: it changes the addresses before the
+ * configuration. @throws Failure as runOk.
+ */
+async function addressProblem(
+  { units: [unit = ''] }: ServiceInstance,
+  { mainFiles: [main], files }: Configuration,
+  deadline: Deadline,
+): Promise<Problem | undefined> {
+  if (main?.server !== 'kea-dhcp4' || unitProcesses(unit).length === 0) return undefined;
+  if (deadline.passed() || lockHolder(locks.setup) !== undefined) return undefined;
+  const { keaAddressProblem } = await import('../dhcp/configuration.js');
+  return keaAddressProblem(unit, selectConfigFiles(main.path, files), deadline);
+}
+
+/** For `status` and `check`: what the service would reject or have corrected at its next start. Changes nothing, and never throws. */
 export async function nextStartProblem(
   service: ServiceInstance,
   site: SiteTable,
@@ -105,7 +134,9 @@ export async function nextStartProblem(
   refusal?: CachedDiagnosis['refusal'],
 ): Promise<Problem | undefined> {
   const current = await readConfiguration(service, site, deadline).catch(() => undefined);
-  return current && (await examine(service, current, deadline, refusal)).objection;
+  if (!current) return undefined;
+  const { objection } = await examine(service, current, deadline, refusal);
+  return objection ?? (await addressProblem(service, current, deadline).catch(() => undefined));
 }
 
 /** Asks the checkers and the journal. `earlier` is a refusal that may have left the part of the journal that is searched. */

@@ -90,8 +90,7 @@ export async function runCheckerOnTexts(
     return run('unshare', ['--mount', '--propagation=slave', ...command], { deadline, timeoutMs: checkLimitMs });
   });
   if (result.code === 127 || result.stderr.startsWith('unshare:')) return 'unknown';
-  // Kea wants an address on its interface already, but the virtual address starts after the set-up has asked.
-  return /doesn't have address/.test(result.stderr) ? 'unknown' : parseCheckerResult(result, path);
+  return parseCheckerResult(result, path);
 }
 
 export function parseCheckerResult(result: CommandResult, main: string): ConfigCheckResult {
@@ -103,6 +102,8 @@ export function parseCheckerResult(result: CommandResult, main: string): ConfigC
   const output = `${stderr}\n${stdout}`;
   // AppArmor confines a checker like its server, but the checker runs as root, which does not own the files.
   if (result.code === undefined || /permission denied|Unable to open file/i.test(output)) return 'unknown';
+  // Kea wants an address to be on its interface now. The set-up asks before the virtual one starts, and Kea's start drops one that is gone.
+  if (/doesn't have address/.test(output)) return 'unknown';
   const [, file = main, line] = /(?:^|[ (])(\/[^:()\n]+?|^[\w.][^\s:]*)(?::| line )(\d+)[:.]/m.exec(output) ?? [];
   return {
     file,

@@ -14,7 +14,12 @@ export interface ServerSetting {
 }
 
 /** Yields the settings that may name a server. Those that describe a host itself, such as its reservation, are left out. */
-export type SettingsReader = (files: ConfigFiles, hosts: ServerReplacements) => Iterable<ServerSetting>;
+export type SettingsReader = (
+  files: ConfigFiles,
+  hosts: ServerReplacements,
+  /** The reader may skip a part of a file for which this is false. */
+  isNeeded?: (text: string) => boolean,
+) => Iterable<ServerSetting>;
 
 /** The address that replaces a host. A name may be in any letter case, and end in a dot. */
 export function replacementAddress(host: string, hosts: ServerReplacements): string | undefined {
@@ -23,18 +28,19 @@ export function replacementAddress(host: string, hosts: ServerReplacements): str
 
 /** All files, with the hosts replaced. */
 export function replaceHosts(files: ConfigFiles, hosts: ServerReplacements, read: SettingsReader): ConfigFiles {
+  const isNeeded = (text: string) => mayName(text, hosts);
   function* edits() {
-    for (const setting of read(files, hosts)) yield* setting.edits;
+    for (const setting of read(files, hosts, isNeeded)) yield* setting.edits;
   }
-  return mayName(files, hosts) ? editedFiles(files, edits()) : files;
+  return [...files.values()].some(isNeeded) ? editedFiles(files, edits()) : files;
 }
 
-/** Spares a takeover the parsing of files that have no host in any form that a reader replaces. */
-function mayName(files: ConfigFiles, hosts: ServerReplacements): boolean {
+/** Spares a takeover the parsing of texts that have no host in any form that a reader replaces. */
+function mayName(text: string, hosts: ServerReplacements): boolean {
   return [...hosts.keys()].some((host) => {
     const encoded = isIPv4(host) ? [hexPattern(host), `"${ipAsHex(host).replace(/../g, '\\x$&')}"`] : [];
     const form = new RegExp([`\\b${escapeRegExp(host)}\\b`, ...encoded].join('|'), 'i');
-    return [...files.values()].some((text) => form.test(text));
+    return form.test(text);
   });
 }
 

@@ -5,12 +5,13 @@ import {
   readConfigFiles,
   writeConfigFiles,
 } from '../../../host/files/config-files';
-import { nicAddresses } from '../../../host/network/addresses';
+import { type NicAddress, nicAddresses } from '../../../host/network/addresses';
 import { isIPv4, type Network, sameNetwork } from '../../../host/network/ip-address';
 import { findVipInNetwork } from '../../../host/network/virtual-address';
 import { unitProcesses } from '../../../host/programs/unit-processes';
 import { sharedStorage } from '../../../host/storage/storage';
 import { Deadline } from '../../../ocf/deadline';
+import type { Problem } from '../../../ocf/failure';
 import type { DhcpBackend } from '../../../xcat/distribution';
 import { virtualAddressesHere } from '../../vip/state';
 import { checkNewConfig } from '../data/checkers';
@@ -18,17 +19,22 @@ import { replaceHosts } from '../data/settings';
 import { dhcpUnits, iscConfPaths } from './dhcpd';
 import { iscMissingIds, iscSettings } from './isc-conf';
 import { keaMissingIds, keaSettings } from './kea-conf';
+import { keaListenerCorrection } from './kea-listeners';
 import type { ServerIdLookup } from './options';
 
 // makedhcp names the host's first address in a network wherever xCAT's tables leave a server open, and both DHCP servers use that address
 // as their identifier, to which clients send renewals. xCAT has no setting for the identifier, and makedhcp -n discards every edit. So
-// systemd runs this correction whenever the server is about to read its configuration (see dhcpd.ts).
+// systemd runs this correction whenever the server is about to read its configuration (see dhcpd.ts). makedhcp can reload Kea
+// without systemd, so it has each new file corrected before installing it (kea-hook.pm).
+
+const keaFile = '/etc/kea/kea-dhcp4.conf';
+const correctionMs = 10_000;
 
 const backends = {
   isc: { server: 'dhcpd', paths: iscConfPaths, settings: iscSettings, identifiers: iscMissingIds },
   kea: {
     server: 'kea-dhcp4',
-    paths: ['/etc/kea/kea-dhcp4.conf'],
+    paths: [keaFile],
     settings: keaSettings,
     identifiers: keaMissingIds,
   },
@@ -47,7 +53,7 @@ export function dhcpConfigForVips(
   backend: DhcpBackend,
   original: ConfigFiles,
   virtual: readonly Network[],
-  held: readonly Network[],
+  held: readonly NicAddress[],
 ): DhcpCorrection {
   const { settings, identifiers } = backends[backend];
   const ipv4 = virtual.filter(({ ip }) => isIPv4(ip));
@@ -73,14 +79,21 @@ export function dhcpConfigForVips(
     else remaining.push(`${fault}: give that subnet an option-data list of its own`);
   }
   const additions = missing.flatMap(({ edit }) => edit ?? []);
-  return { files: changedFiles(original, editedFiles(files, additions)), faults, remaining };
+  files = editedFiles(files, additions);
+  if (backend === 'kea') {
+    const listeners = keaListenerCorrection(files, ipv4, held);
+    files = editedFiles(files, listeners.edits);
+    faults.push(...listeners.faults);
+    remaining.push(...listeners.remaining);
+  }
+  return { files: changedFiles(original, files), faults, remaining };
 }
 
 /** What the unit of a DHCP server runs before it starts or reloads. Returns lines for the log. @throws Failure as runOk; system errors. */
 export async function correctDhcpConfiguration(asked: string | undefined): Promise<string[]> {
   const virtual = virtualAddressesHere();
   if (virtual.length === 0) return [];
-  const deadline = Deadline.in(10_000);
+  const deadline = Deadline.in(correctionMs);
   const held = await nicAddresses(deadline);
   const backend = asked === 'kea' ? 'kea' : 'isc';
   const { server, paths } = backends[backend];
@@ -100,6 +113,40 @@ export async function correctDhcpConfiguration(asked: string | undefined): Promi
   const lines: string[] = [];
   for (const path of paths) lines.push(...(await correct(path)));
   return lines;
+}
+
+/**
+ * Corrects a file that makedhcp is about to check and install as Kea's configuration. Returns what was wrong with it.
+ * @throws Failure as runOk; system errors.
+ */
+export async function correctNewKeaFile(path: string): Promise<readonly string[]> {
+  const virtual = virtualAddressesHere();
+  return virtual.length > 0 ? correctKeaFile(path, virtual) : [];
+}
+
+/** After a removal, which has replaced the virtual addresses: Kea would not start with one that is now on the wrong interface. */
+export async function dropLostKeaAddresses(): Promise<void> {
+  await correctKeaFile(keaFile, []);
+}
+
+async function correctKeaFile(path: string, virtual: readonly Network[]): Promise<readonly string[]> {
+  const held = await nicAddresses(Deadline.in(correctionMs));
+  const { files, faults } = dhcpConfigForVips('kea', readConfigFiles(path), virtual, held);
+  await writeConfigFiles(files);
+  return faults;
+}
+
+/** For the deep monitor: Kea can be made to read a file that no hook has corrected. @throws Failure as runOk. */
+export async function keaAddressProblem(
+  unit: string,
+  files: ConfigFiles,
+  deadline: Deadline,
+): Promise<Problem | undefined> {
+  const virtual = virtualAddressesHere();
+  if (virtual.length === 0) return undefined;
+  const { faults } = dhcpConfigForVips('kea', files, virtual, await nicAddresses(deadline));
+  if (faults.length === 0) return undefined;
+  return { id: 'dhcp-host-address', message: `Kea's configuration ${faults[0]}; run systemctl reload ${unit}` };
 }
 
 /** The DHCP server that runs on this node. */

@@ -4,7 +4,7 @@ import type { Deadline } from '../../../ocf/deadline';
 import { Failure } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
 import { type DhcpBackend, thisDistribution, type UnitNames, unitNames } from '../../../xcat/distribution';
-import { installedVersion } from '../../../xcat/layout';
+import { isXcatAtLeast } from '../../../xcat/layout';
 import { firstExistingConfig, hookCommand, installedUnits, type Service } from '../service';
 import { kea } from './kea';
 
@@ -70,7 +70,7 @@ const restartUnlessSkipped = ['Restart=on-failure', 'RestartForceExitStatus=0 SI
 
 /**
  * Returns hooks that keep the server from starting on a passive node, and add the virtual addresses to its configuration before it is read.
- * makedhcp restarts ISC dhcpd but reloads Kea, so Kea needs a reload hook too.
+ * Kea can be reloaded too, which makedhcp does through systemd up to xCAT 2.19.
  */
 function serverHooks({ name: unit }: UnitDefinition): string[] {
   // One process does both, because every takeover waits for it.
@@ -115,10 +115,9 @@ export function preferredDhcp(asked: string | undefined): DhcpBackend {
   return word === 'isc' || word === 'kea' ? word : thisDistribution().dhcp;
 }
 
-/** Before 2.18, xCAT has neither Kea nor site.dhcpbackend. An unknown version counts as recent. */
+/** Before 2.18, xCAT has neither Kea nor site.dhcpbackend. */
 function xcatKnowsKea(): boolean {
-  const [major = Number.POSITIVE_INFINITY, minor = 0] = installedVersion()?.match(/\d+/g)?.map(Number) ?? [];
-  return major > 2 || (major === 2 && minor >= 18);
+  return isXcatAtLeast(2, 18);
 }
 
 /** Like preferredDhcp, but falls back to the other server if only that one is installed. `note` explains a fallback. */

@@ -10,7 +10,7 @@ import {
   unquoted,
 } from '../../../host/files/config-tokens';
 import type { Network } from '../../../host/network/ip-address';
-import { isKeaText, type KeaValue, keaSubnet, keaValuesWithoutReservations, memberText } from './kea-conf';
+import { isKeaText, type KeaValue, keaOutline, keaSubnet, memberText } from './kea-conf';
 
 // Where the files of ISC dhcpd and Kea name interfaces.
 
@@ -65,7 +65,7 @@ function sharedNetworks(content: string): InterfaceSetting[] {
 }
 
 function keaInterfaces(content: string): InterfaceSetting[] {
-  return keaValuesWithoutReservations(content).flatMap((value): InterfaceSetting[] => {
+  return keaOutline(new Map([['', content]])).flatMap((value): InterfaceSetting[] => {
     const { key, token, parent, children } = value;
     if (key === 'interfaces' && token.text === '[') {
       const entries = children.map((child) => unquoted(child.token));
@@ -82,7 +82,7 @@ function keaInterfaces(content: string): InterfaceSetting[] {
 }
 
 /** Writes the entries into the places that the list has, so that its layout and comments stay. */
-function listEdits({ token: open, children }: KeaValue, entries: readonly string[], content: string): Edit[] {
+export function listEdits({ token: open, children }: KeaValue, entries: readonly string[], content: string): Edit[] {
   const wanted = entries.map((entry) => (entry.startsWith('<?') ? entry : `"${entry}"`));
   if (children.length === 0) return [insertAfter(open, wanted.join(', '))];
   return children.flatMap(({ token, comma }, at) => {

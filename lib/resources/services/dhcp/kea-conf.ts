@@ -46,32 +46,57 @@ export function isKeaText(text: string): boolean {
   return /^[{["<]/.test(first?.text ?? '');
 }
 
-/** The values at all depths, in the order of the text, without the site's notes. Syntax errors are left to Kea's checker. */
-export function keaValues(files: ConfigFiles): KeaValue[] {
-  return valuesIn(configTokens(files));
+/** The lists that have entries for each compute node. They are nearly all of a large site's file. */
+const nodeLists = ['"reservations"', '"client-classes"'];
+
+/** Gets the text of such a list, and its key with the quotes. */
+type ListFilter = (list: string, key: string) => boolean;
+
+/**
+ * The values at all depths, in the order of the text, without the site's notes. Syntax errors are left to Kea's checker. A list of
+ * reservations or classes may be returned empty unless `isNeeded` accepts it.
+ */
+export function keaValues(files: ConfigFiles, isNeeded?: ListFilter): KeaValue[] {
+  const [only] = files;
+  if (!isNeeded || !only || files.size > 1) return valuesIn(configTokens(files));
+  const [path, text] = only;
+  return valuesIn(neededTokens(text, path, isNeeded));
 }
 
-/** Like keaValues for one text, with the lists of reservations empty. They are nearly all of a large site's file. */
+/** Like keaValues, for what concerns neither reservations nor classes. */
+export function keaOutline(files: ConfigFiles): KeaValue[] {
+  return keaValues(files, () => false);
+}
+
+/** Like keaValues for one text, with the lists of reservations empty. */
 export function keaValuesWithoutReservations(text: string): KeaValue[] {
-  return valuesIn(tokensOutsideReservations(text));
+  return keaValues(new Map([['', text]]), (_list, key) => key !== '"reservations"');
 }
 
-function* tokensOutsideReservations(text: string): Generator<Token> {
-  for (let from: number | undefined = 0; from !== undefined;) {
-    const offset: number = from;
-    from = undefined;
-    let key = '';
-    let colon = '';
-    for (const token of tokenize(text.slice(offset))) {
-      yield { ...token, start: offset + token.start, end: offset + token.end };
-      if (token.text === '[' && colon === ':' && key === '"reservations"') {
-        from = endOfList(text, offset + token.end);
-        break;
-      }
-      key = colon;
-      colon = token.text;
+function* neededTokens(text: string, path: string, isNeeded: ListFilter): Generator<Token> {
+  for (let from: number | undefined = 0; from !== undefined;) from = yield* tokensUntilSkip(text, path, from, isNeeded);
+}
+
+/** Yields the tokens from `offset` to the start of a list that is not needed, and returns where that ends. */
+function* tokensUntilSkip(
+  text: string,
+  path: string,
+  offset: number,
+  isNeeded: ListFilter,
+): Generator<Token, number | undefined> {
+  let key = '';
+  let colon = '';
+  for (const token of tokenize(text.slice(offset))) {
+    const after = offset + token.end;
+    yield { text: token.text, path, start: offset + token.start, end: after };
+    if (token.text === '[' && colon === ':' && nodeLists.includes(key)) {
+      const end = endOfList(text, after);
+      if (!isNeeded(text.slice(after, end), key)) return end;
     }
+    key = colon;
+    colon = token.text;
   }
+  return undefined;
 }
 
 function valuesIn(tokens: Iterable<Token>): KeaValue[] {
@@ -106,7 +131,7 @@ function effectiveKey(ownKey: string | undefined, parent: KeaValue | undefined):
   return ownKey ?? inherited;
 }
 
-function memberOf(object: KeaValue | undefined, key: string): KeaValue | undefined {
+export function memberOf(object: KeaValue | undefined, key: string): KeaValue | undefined {
   return object?.token.text === '{' ? object.children.find((child) => child.key === key) : undefined;
 }
 
@@ -121,8 +146,12 @@ export function memberTokens(values: readonly KeaValue[], owner: string, key: st
 }
 
 /** A SettingsReader. */
-export function* keaSettings(files: ConfigFiles, hosts: ServerReplacements): Generator<ServerSetting> {
-  for (const value of keaValues(files)) {
+export function* keaSettings(
+  files: ConfigFiles,
+  hosts: ServerReplacements,
+  isNeeded?: (text: string) => boolean,
+): Generator<ServerSetting> {
+  for (const value of keaValues(files, isNeeded)) {
     const { token, key, parent } = value;
     if (!isQuoted(token)) continue;
     const name = key === 'data' ? nameOfOption(parent) : key;
@@ -161,9 +190,16 @@ export function keaSubnet(object: KeaValue | undefined): Network | undefined {
   return ip === undefined ? undefined : { ip, prefix: Number(prefix) };
 }
 
+/** The server identifier that a scope has or inherits. */
+export function keaServerId(scope: KeaValue | undefined): string | undefined {
+  if (!scope) return undefined;
+  const option = memberOf(scope, 'option-data')?.children.find((one) => nameOfOption(one) === serverIdOption);
+  return option ? memberText(option, 'data').trim() : keaServerId(scope.parent);
+}
+
 /** The subnets that neither have nor inherit a server identifier. */
 export function keaMissingIds(files: ConfigFiles, identify: ServerIdLookup): MissingServerId[] {
-  const values = keaValues(files);
+  const values = keaOutline(files);
   const lists = values.filter(({ key, token }) => key === 'option-data' && token.text === '[');
   const own = lists.filter(({ children }) => children.some((option) => nameOfOption(option) === serverIdOption));
   const identified = new Set(own.flatMap(({ parent }) => parent ?? []));
