@@ -3,6 +3,7 @@ import { failureCause, failureText } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ask, isPerlTrue, type Row, runXcat } from './client';
+import { xcatDirectories } from './directories';
 import printSchemas from './print-schemas.pl';
 import { keyColumnOf } from './references/schema';
 
@@ -242,7 +243,7 @@ export interface TableSchema {
 
 /** Returns the tables of the installed xCAT, with those that the site has added. It needs no xcatd. @throws Failure `xcat-dump`. */
 export async function tableSchemas(deadline: Deadline): Promise<Map<string, TableSchema>> {
-  const answer = await runXcat('perl', ['-I', '/opt/xcat/lib/perl', '-e', printSchemas], { deadline });
+  const answer = await runXcat('perl', ['-I', xcatDirectories.perl.path, '-e', printSchemas], { deadline });
   const schemas = new Map<string, TableSchema>();
   for (const match of answer.stdout.matchAll(/^table (\w+) (\S+) (\S+) (\S*)$/gm)) {
     const [, table = '', nodeColumn, columns = '', keyList] = match;

@@ -3,6 +3,7 @@ import { ipFamily } from '../../../host/network/ip-address';
 import { Deadline } from '../../../ocf/deadline';
 import type { SavedTables } from '../../../resources/database/tables/table-store';
 import { runXcat } from '../../../xcat/client';
+import { xcatDirectories } from '../../../xcat/directories';
 import { isExpression } from '../../../xcat/references/rows';
 import type { Difference } from './difference';
 import { addressColumns } from './node-addresses';
@@ -83,7 +84,7 @@ async function evaluate(expressions: readonly [string, string][]): Promise<Map<s
   if (expressions.length === 0) return new Map();
   const input = expressions.map((pair) => `${pair.join('\t')}\n`).join('');
   const options = { input, deadline: Deadline.in(evaluationMs), timeoutMs: evaluationMs };
-  const { code, stdout } = await runXcat('perl', ['-I', '/opt/xcat/lib/perl', '-e', printValues], options);
+  const { code, stdout } = await runXcat('perl', ['-I', xcatDirectories.perl.path, '-e', printValues], options);
   if (code !== 0) return undefined;
   return new Map([...stdout.matchAll(/^(.*?)\t(.*)$/gm)].map(([, node = '', value = '']) => [node, value]));
 }

@@ -5,12 +5,13 @@ import { readLocalFile } from '../../../host/files/local-file';
 import { withSettings } from '../../../host/programs/perl';
 import { selfCommand } from '../../../host/programs/self';
 import { tryCall } from '../../../ocf/failure';
+import { xcatDirectories } from '../../../xcat/directories';
 import keaHook from './kea-hook.pm';
 
 // Perl that has each new configuration of Kea corrected before makedhcp installs it. It is on a host from the set-up until the removal,
 // also beside an xCAT that will know Kea only after its next upgrade.
 
-const moduleDirectory = '/opt/xcat/lib/perl/xCAT';
+const moduleDirectory = `${xcatDirectories.perl.path}/xCAT`;
 
 /** Perl prefers a file of this name to Kea.pm. xcatd loads that anew for each command, so the hook needs no restart. */
 export const keaHookFile = `${moduleDirectory}/DHCP/Backend/Kea.pmc`;

@@ -7,6 +7,7 @@ import { callerVariable } from '../../../host/programs/run';
 import { selfCommand } from '../../../host/programs/self';
 import { runRecords, runStateDirectory } from '../../../host/run-state';
 import { commandsWith } from '../../../xcat/commands';
+import { xcatDirectories } from '../../../xcat/directories';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
 import guardModule from './command-guard.pm';
 import { flushHookFile, refusalCode } from './flush-hook';
@@ -15,7 +16,7 @@ import guardedClient from './guarded-client.pm';
 // Perl that makes xCAT's programs ask xcatha before they do work that would be lost (docs/xcat.md, section 4). It is on a host from the
 // set-up until the removal, so no start, stop or boot has to change it.
 
-const perlDirectory = '/opt/xcat/lib/perl';
+const perlDirectory = xcatDirectories.perl.path;
 /** Loaded by xcatd, and by every program that can open xCAT's tables. */
 const moduleFile = `${perlDirectory}/xCAT_schema/xcatha_guard.pm`;
 /** Most clients load only Client.pm. Perl prefers a file of this name to it, so no file of xCAT's packages is changed. */

@@ -9,6 +9,7 @@ import { selfCommand } from '../../../host/programs/self';
 import { runFiles } from '../../../host/run-state';
 import type { Deadline } from '../../../ocf/deadline';
 import { commandsWith } from '../../../xcat/commands';
+import { xcatDirectories } from '../../../xcat/directories';
 import { configurationDirectory } from '../../../xcat/layout';
 import { makednsMark } from '../dns/main-files';
 import { filesHookText } from './files-hook';
@@ -20,7 +21,7 @@ import tftpHook from './tftp-hook.pm';
 // that, because the plugins of a command run in parallel. It also refuses commands on a host that is not ready for them.
 
 /** xcatd and every program that opens xCAT's tables load the modules in this directory. */
-export const flushHookFile = '/opt/xcat/lib/perl/xCAT_schema/xcatha.pm';
+export const flushHookFile = `${xcatDirectories.perl.path}/xCAT_schema/xcatha.pm`;
 const moduleDirectory = dirname(flushHookFile);
 
 /** With this exit code, `updateHosts` refuses a command, and prints why. */
