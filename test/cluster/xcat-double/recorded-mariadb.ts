@@ -52,7 +52,7 @@ const accounts = "select concat(user, '@', host) from mysql.user where user in (
 /** The state after mysqlsetup, and xCAT's output on that database. MariaDB returns rows in key order. */
 export const onMariadb: readonly Recorded[] = [
   quiet('lsxcatd -d', ...lsxcatd),
-  quiet('lsxcatd -a', 'Version 2.19.0 (git commit <commit>)', 'This is a Management Node', ...lsxcatd),
+  quiet('lsxcatd -a', 'Version 2.20.1 (git commit <commit>)', 'This is a Management Node', ...lsxcatd),
   {
     argv: ['mariadb', '-N', '-e', accounts],
     code: 0,

@@ -138,7 +138,7 @@ const lsxcatd = [
 /** Reading and writing on PostgreSQL (23). */
 export const onPostgresql: readonly Recorded[] = [
   quiet('lsxcatd -d', ...lsxcatd),
-  quiet('lsxcatd -a', 'Version 2.19.0 (git commit <commit>)', 'This is a Management Node', ...lsxcatd),
+  quiet('lsxcatd -a', 'Version 2.20.1 (git commit <commit>)', 'This is a Management Node', ...lsxcatd),
   quiet('lsdef -t site -o clustersite -i master', 'Object name: clustersite', '    master=10.88.0.1'),
   quiet('chdef -t site -o clustersite nameservers=10.88.0.1', '1 object definitions have been created or modified.'),
   quiet('chtab key=marker site.value=pgonly'),

@@ -31,8 +31,8 @@ const policyHeader = '#priority,name,host,commands,noderange,parameters,time,rul
 export const reading: readonly Recorded[] = [
   quiet('lsxcatd -d', 'dbengine=SQLite'),
   quiet('lsxcatd -t', 'This is a Management Node'),
-  quiet('lsxcatd -v', 'Version 2.19.0 (git commit <commit>)'),
-  quiet('lsxcatd -a', 'Version 2.19.0 (git commit <commit>)', 'This is a Management Node', 'dbengine=SQLite'),
+  quiet('lsxcatd -v', 'Version 2.20.1 (git commit <commit>)'),
+  quiet('lsxcatd -a', 'Version 2.20.1 (git commit <commit>)', 'This is a Management Node', 'dbengine=SQLite'),
   quiet(
     'lsxcatd -h',
     '       lsxcatd [-v|--version]',

@@ -51,7 +51,7 @@ export const bypassing: readonly Recorded[] = [
     ...quiet(
       'lsxcatd -a',
       bypassNoise,
-      'Version 2.19.0 (git commit <commit>)',
+      'Version 2.20.1 (git commit <commit>)',
       'This is a Management Node',
       'dbengine=SQLite',
     ),

@@ -49,14 +49,16 @@ function removalOfMac(mac: string): string[] {
   return ['new host', `set hardware-address = ${mac}`, 'set hardware-type = 1', 'open', 'remove', 'close'];
 }
 
-function bootStatements({ name, netboot, nextServer }: DhcpHost): string {
+function bootStatements({ name, netboot, nextServer, state }: DhcpHost): string {
   const script = `http://${nextServer ?? NEXT_SERVER}/tftpboot/xcat/${netboot}/nodes/${name}`;
   const byMethod: Readonly<Record<string, string>> = {
     pxe: 'filename = "pxelinux.0";',
     ipxe: `if ${IS_IPXE} { filename = "${script}"; } else { filename = "xcat/ipxe/i386/undionly.kpxe"; }`,
     xnba: `if option user-class-identifier = "xNBA" { filename = "${script}"; } else { filename = "xcat/xnba.kpxe"; }`,
   };
-  return `${byMethod[netboot] ?? ''}${nextServer ? `next-server ${nextServer};` : ''}`;
+  // A node that boots from its disk is offered no loader.
+  const loader = state === 'boot' && byMethod[netboot] ? 'filename = "";' : byMethod[netboot];
+  return `${loader ?? ''}${nextServer ? `next-server ${nextServer};` : ''}`;
 }
 
 function creation(host: DhcpHost): string[] {

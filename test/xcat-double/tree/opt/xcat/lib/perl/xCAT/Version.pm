@@ -3,7 +3,7 @@ package xCAT::Version;
 # Read as text, here and by others: so does the original's build put its version in.
 sub Version
 {
-    my $version = 'Version '    . '2.19.0' . ' (git commit 0000000000000000000000000000000000000000)' ;
+    my $version = 'Version '    . '2.20.1' . ' (git commit 0000000000000000000000000000000000000000)' ;
     return $version;
 }
 
