@@ -96,9 +96,9 @@ export const serviceDiagnoses: readonly ServiceRow[] = [
     reason: ({ loss, remembered }) => loss && remembered,
   },
   {
-    when: 'It works, but would reject its edited configuration',
+    when: 'It works, but would reject its edited configuration, or that names the host',
     result: 'degraded',
-    ids: ['config-invalid', 'zone-rejected'],
+    ids: ['config-invalid', 'zone-rejected', 'dhcp-host-address'],
     reason: ({ problem, objection }) => !problem && objection,
   },
   {

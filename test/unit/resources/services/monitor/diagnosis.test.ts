@@ -49,7 +49,7 @@ function anyService(): ServiceFacts {
     sharedFault: rarely(problem(...shared, 'xcatd-waits')),
     wasStopped: rarely(true),
     remembered: rarely(problem(...shared, 'service-stopped')),
-    objection: rarely(problem('config-invalid', 'zone-rejected')),
+    objection: rarely(problem('config-invalid', 'zone-rejected', 'dhcp-host-address')),
   };
 }
 
