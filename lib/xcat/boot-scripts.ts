@@ -1,6 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { readLocalFile } from '../host/files/local-file';
+import { tryCall } from '../ocf/failure';
 import { type Loader, loaders, networkScriptName, type ScriptSyntax } from './loaders';
 
 // Recognises the scripts of nodeset and mknb by their content, because xCAT adds loaders and directories from release to release.
@@ -72,14 +73,14 @@ function loaderOf(path: string): Loader | undefined {
 
 /** Empty if there is no such file, or it is too large for a script. */
 function readSmallFile(path: string): string {
-  const stats = statSync(path, { throwIfNoEntry: false });
+  const stats = tryCall(() => statSync(path), 'ENOENT', 'ENOTDIR', 'ELOOP');
   return stats?.isFile() && stats.size <= largestScript ? (readLocalFile(path, 'latin1') ?? '') : '';
 }
 
 const networkName = new RegExp(`^${networkScriptName}$`);
 
 /** Whether nodeset or mknb has written a file. Throws system errors. */
-function isBootScript(path: string): boolean {
+export function isBootScript(path: string): boolean {
   if (networkName.test(basename(path)) && /genesis\.kernel.*\bxcatd=/s.test(readSmallFile(path))) return true;
   return readNodeScript(path.replace(variant, '')) !== undefined || readNodeScript(path) !== undefined;
 }

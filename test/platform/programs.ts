@@ -105,7 +105,7 @@ const base: readonly Package[] = [
     checkedIn: 'findutils 4.6.0',
     programs: {
       find: `-H -L -empty -exec -executable -gid -ignore_readdir_race -links -lname -maxdepth -mindepth -name -newer -newerct -newermt -o -path -print0 -printf
-        -prune -print -quit -readable -regex -regextype -size -type -uid -xtype`,
+        -prune -print -quit -readable -regex -regextype -size -type -uid`,
       xargs: launcher('--arg-file --max-lines --no-run-if-empty --null'),
     },
   },

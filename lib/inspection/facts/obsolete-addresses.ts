@@ -89,9 +89,7 @@ export async function bootServerAddresses(
   const words = Object.entries(columns).flatMap(([table, names]) =>
     enabledRows(tables, table).flatMap((row) => names.flatMap((name) => row[name]?.split(',') ?? [])),
   );
-  const servers = new Set(
-    words.map((word) => addressOf(word, addressing)).concat(await addressesIn(places, inFiles, deadline)),
-  );
+  const servers = new Set(words.map((word) => addressOf(word, addressing)).concat(await addressesIn(places, deadline)));
   const ofNodes = addressesOfNodes(tables, addressing);
   return [...servers].filter((ip) => isIPv4(ip) && !ofNodes.has(ip));
 }
@@ -100,11 +98,10 @@ function addressOf(word: string, { resolved }: Addressing): string {
   return resolved.get(word.trim().toLowerCase()) ?? word.trim();
 }
 
-/** The matches of a Perl pattern in the text files in `places`. @throws Error. */
-export async function addressesIn(places: readonly string[], pattern: string, deadline: Deadline): Promise<string[]> {
+async function addressesIn(places: readonly string[], deadline: Deadline): Promise<string[]> {
   const flags = ['--recursive', '--no-filename', '-I', '--devices=skip', '--only-matching', '--perl-regexp'];
   const options = { deadline, timeoutMs: deadline.remaining(), input: places.join('\0') };
-  const result = await run('xargs', ['--null', '--no-run-if-empty', 'grep', ...flags, pattern, '--'], options);
+  const result = await run('xargs', ['--null', '--no-run-if-empty', 'grep', ...flags, inFiles, '--'], options);
   if (result.code === undefined) throw new Error(failureText({ ...result, command: 'grep', stdout: '' }));
   return result.stdout.split('\n');
 }

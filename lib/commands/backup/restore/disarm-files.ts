@@ -1,10 +1,11 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, parse, relative } from 'node:path';
 import { type Finding, itemList, shortListText, warning } from '../../../findings/finding';
-import { replaceFile, resolveLinks } from '../../../host/files/atomic-file';
+import { replaceFile } from '../../../host/files/atomic-file';
 import { findPaths } from '../../../host/files/find';
 import { readLocalFile } from '../../../host/files/local-file';
 import { isBelow } from '../../../host/files/paths';
+import { tryCall } from '../../../ocf/failure';
 import { newArchiveDirectory } from '../../../resources/services/data/directories';
 import { type NodeScript, readNodeScript } from '../../../xcat/boot-scripts';
 import { loaders, postscriptsDirectory, type ScriptSyntax } from '../../../xcat/loaders';
@@ -26,34 +27,55 @@ const diskScripts: Readonly<Record<ScriptSyntax, string>> = {
 /** UEFI firmware tries its next device only after a failure. */
 const uefiDiskScript = '#!gpxe\n#boot\nexit 1\n';
 
-interface ArmedFile extends Rearming, NodeScript {
+/** Whether to follow the links that lead out of the TFTP directory, as the web server does. They are valid only while the data is attached. */
+type Reach = 'inside' | 'through-links';
+
+interface ServedFile {
   readonly path: string;
+  /** It is a symbolic link to a file outside the TFTP directory. */
+  readonly isLink: boolean;
 }
 
+type ArmedFile = ServedFile & NodeScript & Rearming;
+
 /** The scripts of nodeset that may erase a node, under all their names and wherever they lie. @throws Error. */
-export async function findArmedFiles(tftpDirectory: string): Promise<ArmedFile[]> {
-  return (await filesIn(tftpDirectory)).flatMap((path) => {
+export async function findArmedFiles(tftpDirectory: string, reach: Reach = 'inside'): Promise<ArmedFile[]> {
+  return (await filesIn(tftpDirectory, reach)).flatMap(({ path, isLink }) => {
     const script = readNodeScript(path);
     if (!script || isHarmlessState(script.state)) return [];
     const [node = ''] = nodesOfBootFiles([path]);
     const isMain = script.loader !== undefined && script.state !== '' && node === basename(path);
     const image = /xcat\/osimage\/([^/\s]+)\//.exec(script.text)?.[1];
-    return { ...script, path, node, argument: isMain ? nodesetArgument(script.state, image) : undefined };
+    return { ...script, path, isLink, node, argument: isMain ? nodesetArgument(script.state, image) : undefined };
   });
 }
 
-/** Includes the files of a loader whose directory is a link to another place, which the web server follows. */
-function filesIn(tftpDirectory: string): Promise<string[]> {
-  const linked = loaders
-    .flatMap(({ nodes }) => (nodes ? join(tftpDirectory, nodes) : []))
-    .filter((directory) => !isBelow(resolveLinks(directory), [resolveLinks(tftpDirectory)]));
-  const trees = [tftpDirectory, ...linked].map((directory) => `${directory}/`);
-  return findPaths(trees, { pruned: [join(tftpDirectory, postscriptsDirectory)], tests: ['-xtype', 'f'] });
+async function filesIn(tftpDirectory: string, reach: Reach): Promise<ServedFile[]> {
+  const find = async (directories: readonly string[], type: 'f' | 'l'): Promise<string[]> => {
+    const trees = directories.map((directory) => `${directory}/`);
+    return findPaths(trees, { pruned: [join(tftpDirectory, postscriptsDirectory)], tests: ['-type', type] });
+  };
+  if (reach === 'inside') return (await find([tftpDirectory], 'f')).map((path) => ({ path, isLink: false }));
+
+  const top = targetOf(tftpDirectory) ?? tftpDirectory;
+  const leadsOut = (path: string): boolean => !isBelow(targetOf(path) ?? top, [top]);
+  const ofLoaders = loaders.flatMap(({ nodes }) => (nodes ? join(tftpDirectory, nodes) : []));
+  const directories = [tftpDirectory, ...ofLoaders.filter((path) => leadsOut(path) && statSync(path).isDirectory())];
+  const links = (await find([tftpDirectory], 'l')).filter((path) => leadsOut(path) && statSync(path).isFile());
+  return [
+    ...(await find(directories, 'f')).map((path) => ({ path, isLink: false })),
+    ...links.map((path) => ({ path, isLink: true })),
+  ];
+}
+
+/** Undefined if the path leads nowhere, and so serves nothing. */
+function targetOf(path: string): string | undefined {
+  return tryCall(() => realpathSync(path), 'ENOENT', 'ENOTDIR', 'ELOOP');
 }
 
 /** A script outside the loaders' directories belongs to a newer xCAT, or is the site's own copy. */
-export function isStray({ loader }: NodeScript): boolean {
-  return loader?.syntax === undefined;
+export function isStray({ loader, isLink }: ArmedFile): boolean {
+  return isLink || loader?.syntax === undefined;
 }
 
 /** Returns a new place in the data set in `directory` for the files that are set aside. */
@@ -65,29 +87,33 @@ export function newScriptArchive(directory: string): string {
  * Disarms all scripts, and verifies that. A stray one is first kept below `archive`, and is removed if its language is unknown.
  * Returns a warning that names those. @throws Error.
  */
-export async function disarmBootFiles(tftpDirectory: string, archive: string): Promise<Finding[]> {
+export async function disarmBootFiles(
+  tftpDirectory: string,
+  archive: string,
+  reach: Reach = 'inside',
+): Promise<Finding[]> {
   await removeInstallerLinks(tftpDirectory);
-  const armed = await findArmedFiles(tftpDirectory);
+  const armed = await findArmedFiles(tftpDirectory, reach);
   if (armed.length === 0) return [];
   const strays = armed.filter(isStray).map(({ path }) => path);
   await keepFiles(strays, tftpDirectory, archive);
   for (const file of armed) disarm(file, tftpDirectory);
 
-  const left = (await findArmedFiles(tftpDirectory)).map(({ path }) => path);
+  const left = (await findArmedFiles(tftpDirectory, reach)).map(({ path }) => path);
   if (left.length > 0) throw new Error(`these boot files may still erase a node: ${shortListText(left)}`);
   return keptFileWarnings(strays, tftpDirectory, archive);
 }
 
 /** Writes the file in place, so that its hard links follow. One that a kill has left empty boots nothing. */
-function disarm({ path, loader, syntax }: ArmedFile, tftpDirectory: string): void {
-  if (!syntax) {
-    rmSync(path);
-    return;
-  }
+function disarm({ path, isLink, loader, syntax }: ArmedFile, tftpDirectory: string): void {
+  // The target of a link is the site's own file.
+  if (isLink || !syntax) rmSync(path);
+  if (!syntax) return;
   const links = loader?.loaderLinks?.(basename(path)).map((link) => join(tftpDirectory, link)) ?? [];
   const variants = loader ? [`${path}.elilo`, `${path}.pxelinux`] : [];
   for (const other of [...links, ...variants]) rmSync(other, { force: true });
   writeFileSync(path, syntax === 'ipxe' && path.endsWith('.uefi') ? uefiDiskScript : diskScripts[syntax]);
+  if (isLink) chmodSync(path, 0o644);
 }
 
 /** For the loaders that have no states. */
@@ -108,9 +134,9 @@ export async function setAsideFilesOf(
   if (nodes.length === 0) return [];
   const names = new Set(nodes);
   const isOfNode = (path: string): boolean => names.has(basename(path)) || names.has(parse(path).name);
-  const paths = (await filesIn(tftpDirectory)).filter(
-    (path) => isOfNode(path) && !/^(#!.*\n)?#boot\n/.test(readLocalFile(path, 'latin1') ?? ''),
-  );
+  const paths = (await filesIn(tftpDirectory, 'through-links'))
+    .map(({ path }) => path)
+    .filter((path) => isOfNode(path) && !/^(#!.*\n)?#boot\n/.test(readLocalFile(path, 'latin1') ?? ''));
   await keepFiles(paths, tftpDirectory, archive);
   for (const path of paths) rmSync(path);
   return keptFileWarnings(paths, tftpDirectory, archive);

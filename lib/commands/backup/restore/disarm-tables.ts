@@ -1,12 +1,13 @@
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { mustRunXcatHere } from '../../../changes/runner/membership';
-import { type SetupContext, StepPlan } from '../../../changes/runner/step';
+import { attachmentPaths, type SetupContext, StepPlan } from '../../../changes/runner/step';
 import { runAgent } from '../../../cluster/change/agent-run';
 import { shareddata } from '../../../cluster/configuration/resources';
 import { type Finding, warning } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import { unpackMatching, withScratchDirectory } from '../../../host/files/archive';
 import { readLocalFile } from '../../../host/files/local-file';
+import { isBelow } from '../../../host/files/paths';
 import { shellWord } from '../../../host/programs/shell-word';
 import { readLocalTable } from '../../../inspection/facts/local-xcat';
 import { databaseContext, stopServices } from '../../../local-services';
@@ -70,7 +71,8 @@ export const disarmTablesStep: typeof attachStep = {
     // Without its database, tabdump shows empty tables.
     if ((await read('site')).length === 0) throw new Error('xCAT cannot read the restored tables');
     // The files come first: the run after a killed one finds no armed node in tables that it has changed.
-    for (const one of await disarmFilesOfTables(read, context.directory)) warn(one);
+    const data = { directory: context.directory, paths: attachmentPaths(context) };
+    for (const one of await disarmFilesOfTables(read, data)) warn(one);
     const { warnings, ...changes } = await planDisarming(read);
     for (const one of warnings) warn(one);
     for (const [table, cells] of Object.entries(changes))
@@ -79,39 +81,64 @@ export const disarmTablesStep: typeof attachStep = {
   },
 };
 
+/** The restored data set. */
+interface AttachedData {
+  readonly directory: string;
+  /** The paths that it provides. */
+  readonly paths: readonly string[];
+}
+
 /**
  * The extracted files are disarmed already. This verifies what is served now that the data is attached, and adds what only the tables
  * tell: the TFTP directories of single nodes, and the nodes whose loader is unknown. @throws Error.
  */
 export async function disarmFilesOfTables(
   read: (table: string) => Promise<Row[]>,
-  directory: string,
+  { directory, paths }: AttachedData,
 ): Promise<Finding[]> {
   const noderes = await read('noderes');
-  const unknown = await armedWithUnknownLoader(read, noderes);
+  // Any other directory has not been restored, and may be another host's.
+  const isRestored = (tftp: string): boolean => isBelow(resolve('/', tftp), [directory, ...paths]);
+  const unknown = await armedNodesWith('netboot', (method) => !isKnownBootMethod(method), read, noderes);
+  const elsewhere = await armedNodesWith('tftpdir', (tftp) => !isRestored(tftp), read, noderes);
   const warnings: Finding[] = [];
-  for (const tftp of tftpDirectories({ site: await read('site'), noderes })) {
+  for (const tftp of tftpDirectories({ site: await read('site'), noderes }).filter(isRestored)) {
     const archive = newScriptArchive(directory);
-    warnings.push(...(await disarmBootFiles(tftp, archive)), ...(await setAsideFilesOf(unknown, tftp, archive)));
+    warnings.push(...(await disarmBootFiles(tftp, archive, 'through-links')));
+    warnings.push(...(await setAsideFilesOf(unknown, tftp, archive)));
   }
-  if (unknown.length === 0) return warnings;
-  const commands = splitNodeRanges(unknown).map((range) => ({ command: `nodeset ${shellWord(range)} boot` }));
   return [
     ...warnings,
-    warning(
-      `xcatha does not know the noderes.netboot of these nodes, which were set to a step that may erase them: ${nodeRange(unknown)}`,
-      remedy`before they boot, run on the active node: ${commands}`,
-    ),
+    ...unverifiedWarnings(unknown, 'xcatha does not know their noderes.netboot'),
+    ...unverifiedWarnings(elsewhere, 'their noderes.tftpdir is not in the shared data'),
   ];
 }
 
-async function armedWithUnknownLoader(read: RowSource, noderes: readonly Row[]): Promise<string[]> {
-  const methods = await columnValues(noderes, 'netboot');
-  if ([...methods.values()].every(isKnownBootMethod)) return [];
+/** The armed nodes that have a value in a column of noderes, for which `matches` is true. */
+async function armedNodesWith(
+  column: string,
+  matches: (value: string) => boolean,
+  read: RowSource,
+  noderes: readonly Row[],
+): Promise<string[]> {
+  const values = await columnValues(noderes, column);
+  if (![...values.values()].some(matches)) return [];
   const groups = await columnValues(await read('nodelist'), 'groups');
-  return (await findArmedNodes(read))
-    .map(({ node }) => node)
-    .filter((node) => groups.has(node) && !isKnownBootMethod(inheritedValue(methods, node, groups.get(node))));
+  return (await findArmedNodes(read)).flatMap(({ node }) => {
+    const value = inheritedValue(values, node, groups.get(node));
+    return groups.has(node) && value !== '' && matches(value) ? node : [];
+  });
+}
+
+function unverifiedWarnings(nodes: readonly string[], reason: string): Finding[] {
+  if (nodes.length === 0) return [];
+  const commands = splitNodeRanges(nodes).map((range) => ({ command: `nodeset ${shellWord(range)} boot` }));
+  return [
+    warning(
+      `the boot files of ${nodeRange(nodes)} may still erase them, because ${reason}`,
+      remedy`before they boot, run on the active node: ${commands}`,
+    ),
+  ];
 }
 
 /** @throws Error if the table chain still arms a node. */

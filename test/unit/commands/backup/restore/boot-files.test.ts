@@ -145,7 +145,15 @@ test("a script is disarmed behind a link, and so is the directory of a loader's 
   writeFiles(join(top, 'elsewhere'), filesOf('cn1', 'install a-b'));
   symlinkSync(join(top, 'elsewhere/xcat/ipxe'), join(top, 'tftp/xcat/ipxe'));
   symlinkSync(join(top, 'elsewhere/pxelinux.cfg/cn1'), join(top, 'tftp/pxelinux.cfg/cn1'));
+  symlinkSync('loop', join(top, 'tftp/loop'));
+  const texts = () =>
+    ['xcat/ipxe/nodes/cn1', 'pxelinux.cfg/cn1'].map((path) => readFileSync(join(top, 'elsewhere', path), 'utf8'));
+  const before = texts();
   await disarmBootFiles(join(top, 'tftp'), join(top, 'kept'));
+  t.strictSame(texts(), before, 'no link is followed before the data is attached');
+  const warnings = await disarmBootFiles(join(top, 'tftp'), join(top, 'kept'), 'through-links');
+  t.match(warnings, [{ evidence: /: pxelinux\.cfg\/cn1$/ }]);
+  t.equal(texts()[1], before[1], "the link is replaced, and the site's file stays");
   for (const path of ['xcat/ipxe/nodes/cn1', 'pxelinux.cfg/cn1'])
     t.match(readFileSync(join(top, 'tftp', path), 'utf8'), /^#boot$/m, path);
 });

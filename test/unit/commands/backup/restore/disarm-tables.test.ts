@@ -92,7 +92,13 @@ test("the files of an armed node with an unknown loader are set aside, and a nod
     ],
     chain: ['cn1', 'cn3'].map((node) => ({ node, currstate: 'install a-b' })),
   };
-  const [files, nodes, ...others] = await disarmFilesOfTables(async (name) => tables[name] ?? [], top);
+  const unshared = { directory: join(top, 'shared'), paths: [] };
+  const warnings = await disarmFilesOfTables(async (name) => tables[name] ?? [], unshared);
+  t.match(warnings.at(-1).evidence, /of cn3 may still erase them, because their noderes\.tftpdir/);
+  t.match(readFileSync(join(top, 'nas/pxelinux.cfg/cn3'), 'utf8'), 'vmlinuz', 'a directory that is not shared stays');
+
+  const data = { directory: join(top, 'shared'), paths: [join(top, 'tftp'), join(top, 'nas')] };
+  const [files, nodes, ...others] = await disarmFilesOfTables(async (name) => tables[name] ?? [], data);
   t.strictSame(readdirSync(join(top, 'tftp/uki')), ['cn2.json']);
   t.match(files.evidence, /set aside: uki\/cn1\.json$/);
   const script = ['nodeset() { echo "$@"; }', ...remedyLines(nodes.remedy).slice(1)].join('\n');
