@@ -257,6 +257,17 @@ test("a configuration of Kea that names the host is reported, even after Kea's r
   t.strictSame([await run('monitor', 10), (await serviceFacts())[0].problem], [success, undefined]);
 });
 
+test("Kea's new file stays as it is if the cluster does not run DHCP", async (t) => {
+  await withKea(t);
+  vipState.remember('xcat-vip', { address: { nic: 'eth0', ip: '10.0.0.100', prefix: 24 } });
+  for (const resource of startedState.resources())
+    startedState.remember(resource, { ...startedState.recall(resource), asked: undefined, services: [] });
+  const text = '{ "Dhcp4": { "interfaces-config": { "interfaces": [ "eth0" ] }, "next-server": "10.0.0.1" } }';
+  writeFileSync(keaFile, text);
+  t.equal(await runInternalCommand(['new-kea-file', keaFile], t.comment), 0);
+  t.equal(read(keaFile), text);
+});
+
 /** A line of Kea's log file, which has the local time. */
 function loggedIn(seconds: number, text: string): string {
   const at = new Date(Date.now() + seconds * 1000);

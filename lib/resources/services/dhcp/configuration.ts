@@ -16,6 +16,7 @@ import type { DhcpBackend } from '../../../xcat/distribution';
 import { virtualAddressesHere } from '../../vip/state';
 import { checkNewConfig } from '../data/checkers';
 import { replaceHosts } from '../data/settings';
+import { startedState } from '../started-services';
 import { dhcpUnits, iscConfPaths } from './dhcpd';
 import { iscMissingIds, iscSettings } from './isc-conf';
 import { keaMissingIds, keaSettings } from './kea-conf';
@@ -121,7 +122,14 @@ export async function correctDhcpConfiguration(asked: string | undefined): Promi
  */
 export async function correctNewKeaFile(path: string): Promise<readonly string[]> {
   const virtual = virtualAddressesHere();
-  return virtual.length > 0 ? correctKeaFile(path, virtual) : [];
+  return virtual.length > 0 && !isDhcpLeftToSite() ? correctKeaFile(path, virtual) : [];
+}
+
+/** The file is then this host's own, and Kea would not start on it once the virtual address has left. */
+function isDhcpLeftToSite(): boolean {
+  const states = startedState.resources().flatMap((resource) => startedState.recall(resource) ?? []);
+  const names = states.flatMap(({ asked, services }) => asked?.names ?? services.map(({ name }) => name));
+  return states.length > 0 && !names.includes('dhcpd');
 }
 
 /** After a removal, which has replaced the virtual addresses: Kea would not start with one that is now on the wrong interface. */
