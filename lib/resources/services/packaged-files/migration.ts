@@ -1,12 +1,15 @@
 import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { uptimeSeconds } from '../../../host/clock';
+import { replaceFile } from '../../../host/files/atomic-file';
 import { anyText, ifValid } from '../../../host/files/json';
 import type { InstalledPackage } from '../../../host/package-versions';
 import { failureCause, run } from '../../../host/programs/run';
 import { redact } from '../../../ocf/secrets';
 import { dataSetInUse } from '../../../xcat/attached-data';
+import { runXcat } from '../../../xcat/client';
 import { xcatDirectories } from '../../../xcat/directories';
-import { bootFileDirs, installedVersion } from '../../../xcat/layout';
+import { bootFileDirs, installedVersion, recordsDirectory } from '../../../xcat/layout';
 import { genesisDirectories } from '../../../xcat/packaged-files';
 import { manifestFile } from '../../../xcat/records/manifest';
 import type { SavedState } from '../../saved-state/saved-state';
@@ -65,11 +68,27 @@ export async function migrateTables(
   say: (line: string) => void,
 ): Promise<void> {
   if (!main || !wasInstalledOnSharedData(main)) {
+    say(`the tables that xcatconfig resets are kept in ${await keepTables(savedState)}`);
     await runMigration(savedState);
     say('xcatconfig has migrated the shared tables');
   }
   const version = installedVersion();
   if (version !== undefined) await savedState.write(migrationRecordName, { version });
+}
+
+/** xcatconfig sets its own rows in these again, whatever the site has made of them. Returns where their dumps are. */
+async function keepTables({ directory, deadline }: SavedState): Promise<string> {
+  const kept = join(recordsDirectory(directory), 'kept', `xcatconfig-${installedVersion()}`);
+  mkdirSync(kept, { recursive: true, mode: 0o700 });
+  for (const table of ['policy', 'postscripts']) {
+    const file = join(kept, `${table}.csv`);
+    // A failed attempt may have changed the table already.
+    if (existsSync(file)) continue;
+    const result = await runXcat('tabdump', [table], { deadline });
+    if (result.code !== 0) throw new Error(`cannot save the table ${table}: ${failureCause(result)}`);
+    await replaceFile(file, result.stdout, 0o600);
+  }
+  return kept;
 }
 
 async function runMigration({ deadline }: SavedState): Promise<void> {

@@ -71,6 +71,7 @@ function activeNode(t: Test, programs = {}) {
       'dpkg-query': () => [...versions].map(([name, version]) => `${name} ${version} ${name} installed\n`).join(''),
       dpkg: ([, one, , other]) => ({ code: Number(one) > Number(other) ? 0 : 1 }),
       unshare: () => undefined,
+      tabdump: ([table]) => `rows of ${table}`,
       ...programs,
     },
   });
@@ -427,6 +428,7 @@ test('the tables are migrated once for an upgrade, after the start, and never by
   install(2, '2.20.1');
   await update();
   t.strictSame([xcatconfig.runs, await isDue()], [1, false]);
+  t.strictSame(read('/shared/.xcatha/kept/xcatconfig-2.20.1/policy.csv'), ['rows of policy']);
   install(2, '2.20.1', day(30));
   await update();
   t.equal(xcatconfig.runs, 1, 'the upgrade of the other host');
