@@ -82,6 +82,7 @@ export const extended: readonly string[] = [
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/restore-tables-${name}`),
   ...['sqlite', 'postgresql', 'mariadb'].map((name) => `cluster/restore-selection-${name}`),
   ...['postgresql', 'mariadb'].map((name) => `cluster/restore-formats-${name}`),
+  'cluster/boot-methods',
   'cluster/restore-loaders',
   'cluster/restore-tftp',
   'cluster/restore-move',
