@@ -29,6 +29,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   },
   "It sets one of xCAT's attributes, to the same value each time": {
     'lib/commands/backup/armed-nodes.ts': ['nodeset … …'],
+    'lib/commands/backup/restore/disarm-tables.ts': ['nodeset … boot'],
     'lib/commands/backup/undiscovered-nodes.ts': ['chdef … chain=…'],
     'lib/resources/services/xcatd/health-check.ts': ['chdef -t site master=…'],
     'lib/commands/setup/steps/address-change.ts': ['chdef … ip=…'],
