@@ -193,7 +193,7 @@ async function stop(values: StopParameters<typeof parameters>, context: ActionCo
   await rerouteSsh(early);
   await revertVipNames(hostname, early);
   if (values.cut_connections) await resetConnections(ip, early);
-  await takeDownAddress(ip, context);
+  await takeDownAddress(ip, state?.address, context);
   await releaseNfsClients([ip], context);
   await removeRules(ip, context);
   vipState.forget(context.instance);
@@ -207,7 +207,7 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     prefix: values.cidr_netmask === undefined ? state?.address.prefix : prefixLength(values.cidr_netmask),
   };
   const problem =
-    (await addressProblem(expected, values.check_link, context)) ??
+    (await addressProblem(expected, state, values.check_link, context)) ??
     (await addressConflict(expected, state, context)) ??
     // Checked last, because this problem may persist and would hide the others.
     (state && namesDriftOutcome({ ...state, nameserver: values.set_nameserver }, context));

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import type { Deadline } from '../ocf/deadline';
 import { canonicalIp, ipFamily } from './network/ip-address';
-import { failureText, run, runOk } from './programs/run';
+import { failureText, run, runForOutput } from './programs/run';
 
 /** The units that run the host's sshd, on any distribution. */
 const units = ['ssh.service', 'sshd.service', 'ssh.socket', 'sshd.socket'];
@@ -22,11 +22,11 @@ export async function sshdRuns(deadline: Deadline): Promise<boolean> {
   return result.code === 0;
 }
 
-/** Has sshd test its configuration, as `sshd -t` does, with further `options`. @throws Failure as runOk, with sshd's complaint. */
+/** Has sshd test its configuration, as `sshd -t` does, with further `options`. @throws Failure as runForOutput, with sshd's complaint. */
 export async function sshdSettings(options: readonly string[], deadline: Deadline): Promise<SshdSettings> {
   // Debian's sshd fails without this directory, which may not exist yet if sshd is socket-activated.
   if (existsSync('/etc/default/ssh')) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 });
-  return parseSshdSettings((await runOk('sshd', ['-T', ...options], { deadline, timeoutMs: sshdQueryLimitMs })).stdout);
+  return parseSshdSettings(await runForOutput('sshd', ['-T', ...options], { deadline, timeoutMs: sshdQueryLimitMs }));
 }
 
 /** Reads the output of `sshd -T`. */

@@ -1,6 +1,6 @@
 import { trimSlash } from '../host/files/paths';
 import { listenersOfPids } from '../host/network/ports';
-import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../host/programs/run';
+import { type CommandResult, failureCause, failureText, isSilent, type RunOptions, run } from '../host/programs/run';
 import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import { rememberStuckChild } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
@@ -118,6 +118,8 @@ export async function readTable(table: string, deadline: Deadline): Promise<Row[
   const failure = answer.code === 0 ? undefined : requestFailure(answer);
   const isDenied = failure && /Permission denied for request/.test(answer.stdout + answer.stderr);
   if (isDenied || failure?.id === 'xcatd-certificates') throw failure;
+  // Even an empty table has its header.
+  if (isSilent(answer)) throw new Failure('xcat-table', `cannot read table ${table}: tabdump printed nothing`);
   return rowsIn(answer, table);
 }
 

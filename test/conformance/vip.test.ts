@@ -16,6 +16,7 @@ vipTests('vip', {
   'a client that connects before its service has started waits for up to the hold time': earlyClient,
   "a UDP server that listens on all addresses replies from the request's destination address": udpReplies,
   'stop succeeds with invalid parameters or without its saved state': stopRegardless,
+  'stop removes the address although ip prints nothing': silentIp,
   'after a power cut nothing is active, and stop restores the name resolution files': powerCut,
   'start and stop succeed after an action was killed': killed,
   'with an IPv6 address, start and stop succeed after an action was killed': killedIpv6,
@@ -341,6 +342,45 @@ async function stopRegardless(t: Test, agents: AgentNode): Promise<void> {
     succeeds(t, await agents.call('xcat-vip', 'stop', parameters));
     t.equal((await agents.node.run(['hostname'])).trim(), 'mn1', JSON.stringify(parameters));
   }
+}
+
+/** As under an SELinux policy that does not let `ip` write to the agent. */
+async function silentIp(t: Test, agents: AgentNode): Promise<void> {
+  const { node } = agents;
+  const wrapper = '/usr/local/sbin/ip';
+  const real = (await node.run(['sh', '-c', 'command -v ip'])).trim();
+  const silently = async (work: () => Promise<void>) => {
+    const input = `#!/bin/sh\nexec ${real} "$@" >/dev/null 2>&1\n`;
+    await node.run(['sh', '-c', `cat >${wrapper} && chmod 755 ${wrapper}`], { input });
+    await work().finally(() => node.run(['rm', wrapper]));
+  };
+  const isHeld = async ({ ip }: Parameters) => (await node.run([real, '-o', 'address'])).includes(` ${ip}/`);
+  await node.run([real, 'link', 'add', 'quiet0', 'type', 'veth', 'peer', 'name', 'quiet1']);
+  await silently(async () => {
+    for (const parameters of [vip, vip6]) {
+      ends(t, await agents.call('xcat-vip', 'monitor', parameters), 7, undefined, 'probe');
+      for (const turn of ['start', 'start again'])
+        succeeds(t, await agents.call('xcat-vip', 'start', parameters), turn);
+      t.equal(await isHeld(parameters), true);
+      for (const turn of ['stop', 'stop again']) succeeds(t, await agents.call('xcat-vip', 'stop', parameters), turn);
+      t.equal(await isHeld(parameters), false);
+    }
+    const unlinked = { ...vip, nic: 'quiet0', cidr_netmask: '32', check_link: 'false', conflict_check: 'false' };
+    succeeds(t, await agents.call('xcat-vip', 'start', unlinked), 'start on an interface that is down');
+    t.equal(await isHeld(unlinked), true);
+    succeeds(t, await agents.call('xcat-vip', 'stop', unlinked), 'stop on an interface that is down');
+    t.equal(await isHeld(unlinked), false);
+
+    await node.run([real, 'address', 'add', `${ip}/32`, 'dev', 'quiet0']);
+    ends(
+      t,
+      await agents.call('xcat-vip', 'stop', vip),
+      1,
+      'command-failed',
+      'stop fails if it cannot find the address',
+    );
+  }).finally(() => node.run([real, 'link', 'delete', 'quiet0']));
+  succeeds(t, await agents.call('xcat-vip', 'stop', vip));
 }
 
 async function powerCut(t: Test, agents: AgentNode): Promise<void> {

@@ -54,7 +54,7 @@ const base: readonly Package[] = [
       stat: '-L -c --dereference --file-system --format',
       sync: '--file-system',
       tail: '--lines',
-      test: '-w',
+      test: '-s -w',
       timeout: launcher('--signal'),
       touch: '-a --no-create',
       truncate: '--size',

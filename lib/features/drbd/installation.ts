@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { failureText, isInstalled, run } from '../../host/programs/run';
+import { failureText, isInstalled, isSilent, run, silenceFailure } from '../../host/programs/run';
 import { fenceHandlers, noUsageCountEnv } from '../../host/storage/drbd-configuration';
 import { drbdPackages } from '../../inspection/rules/drbd-packages';
 import { filesystemAgentPackage } from '../../inspection/rules/mounts';
@@ -42,8 +42,9 @@ export async function configuredResources(): Promise<ConfiguredResource[]> {
     throw new Error(`there is no /etc/drbd.conf: reinstall ${drbdPackages().utilities}`);
   // Without --dry-run, drbdadm prints nothing if any resource has an address that is not up at the moment.
   const dump = await run('drbdadm', ['--dry-run', 'dump'], { env: noUsageCountEnv });
-  if (dump.code !== 0 && !/no resources defined/.test(dump.stderr))
-    throw new Error(`DRBD's configuration has an error: ${failureText(dump)}`);
+  if (/no resources defined/.test(dump.stderr)) return [];
+  if (dump.code !== 0) throw new Error(`DRBD's configuration has an error: ${failureText(dump)}`);
+  if (isSilent(dump)) throw silenceFailure(dump);
   const resources: ConfiguredResource[] = [];
   for (const text of dump.stdout.split(/^(?=# resource )/m)) {
     const [, name, placement] = /^# resource "?(.+?)"? on \S+: (.*)/.exec(text) ?? [];

@@ -5,6 +5,10 @@ import { tarTimeoutMs } from './archive';
 /** Few enough for the kernel's limit on arguments. */
 const treesPerCall = 250;
 
+/** find always prints this path first, so that an answer without matches differs from no answer. */
+const marker = '/dev/null';
+const printMarker = ['-path', marker, '-print0', '-o'];
+
 /** The arguments with which find leaves out these paths and all below them. Its tests follow. */
 export function pruneArguments(paths: readonly string[]): string[] {
   return paths.flatMap((path) => ['-path', escapeGlob(path), '-prune', '-o']);
@@ -21,12 +25,15 @@ export async function findPaths(
 ): Promise<string[]> {
   const batches: string[][] = [];
   for (let at = 0; at < trees.length; at += treesPerCall) {
-    const args = [...trees.slice(at, at + treesPerCall), ...pruneArguments(pruned), ...tests, '-print0'];
+    const expression = [...printMarker, ...pruneArguments(pruned), ...tests, '-print0'];
+    const args = [marker, ...trees.slice(at, at + treesPerCall), ...expression];
     const result = await run('find', args, { timeoutMs: tarTimeoutMs, stop });
     const errors = result.stderr.split('\n').filter((line) => line && !line.endsWith('No such file or directory'));
     if (result.code === undefined || errors.length > 0)
       throw new Error(`cannot list files: ${failureCause({ ...result, stdout: '' })}`);
-    batches.push(result.stdout.split('\0').slice(0, -1));
+    const [first, ...paths] = result.stdout.split('\0').slice(0, -1);
+    if (first !== marker) throw new Error('cannot list files: find printed nothing');
+    batches.push(paths);
   }
   return batches.flat();
 }

@@ -2,9 +2,10 @@ import { networkInterfaces } from 'node:os';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
-import { failureCause, failureText, run, runOk } from '../programs/run';
+import { type CommandResult, failureCause, failureText, isSilent, run, runOk, silenceFailure } from '../programs/run';
+import { runningAction } from '../stall';
 import { interfaceSysctl, linkState, splitAlias, withSysctlEnabled } from './interfaces';
-import { ipAsHex, ipFamily } from './ip-address';
+import { canonicalIp, ipAsHex, ipFamily, sameNetwork } from './ip-address';
 
 /** An address that an interface of this node holds. */
 export interface NicAddress {
@@ -38,10 +39,40 @@ interface IpInfo {
   readonly dadfailed?: boolean;
 }
 
-/** All addresses of this node but the link-local ones of IPv6, also on interfaces that are down. @throws Failure as runOk. */
+/**
+ * All addresses of this node but the link-local ones of IPv6, also on interfaces that are down. If `ip` prints nothing, an agent asks the
+ * kernel instead. A command does not, because it would not learn which addresses are leased. @throws Failure as runForOutput.
+ */
 export async function nicAddresses(deadline: Deadline): Promise<NicAddress[]> {
-  const answer = await runOk('ip', ['-j', 'address', 'show'], { deadline, timeoutMs: 5000 });
-  return (JSON.parse(answer.stdout || '[]') as IpLink[]).flatMap((link) =>
+  const answer = await listAddresses(deadline);
+  if (!isSilent(answer)) return parseAddresses(answer.stdout);
+  const addresses = runningAction() && kernelAddresses();
+  if (!addresses) throw silenceFailure(answer);
+  return addresses;
+}
+
+/**
+ * The interfaces that hold an address, also those that are down. If `ip` prints nothing, the kernel is asked instead; see kernelPlacesOf
+ * for `recorded`. @throws Failure as runForOutput.
+ */
+export async function placesOfAddress(
+  ip: string,
+  recorded: NicAddress | undefined,
+  deadline: Deadline,
+): Promise<NicAddress[]> {
+  const answer = await listAddresses(deadline);
+  if (!isSilent(answer)) return parseAddresses(answer.stdout).filter((address) => address.ip === ip);
+  const places = kernelPlacesOf(ip, recorded);
+  if (!places) throw silenceFailure(answer);
+  return places;
+}
+
+function listAddresses(deadline: Deadline): Promise<CommandResult> {
+  return runOk('ip', ['-j', 'address', 'show'], { deadline, timeoutMs: 5000 });
+}
+
+function parseAddresses(json: string): NicAddress[] {
+  return (JSON.parse(json) as IpLink[]).flatMap((link) =>
     (link.addr_info ?? []).flatMap((info) => heldAddress(link.ifname, info)),
   );
 }
@@ -79,6 +110,62 @@ export function findLocalIpv6(ip: string): NicAddress[] {
   });
 }
 
+/**
+ * Like nicAddresses, but without `ip`, and without `isLeased`. /proc names the interface only for IPv6, and networkInterfaces() omits those
+ * without link. Undefined if the list would therefore be incomplete. Throws system errors.
+ */
+function kernelAddresses(): NicAddress[] | undefined {
+  const linked = linkedIpv4Addresses();
+  const isComplete = localIpv4s()?.every((ip) => linked.some((address) => address.ip === ip));
+  if (!isComplete) return undefined;
+  const ipv4 = linked.map((address, at) => {
+    const isPrimary = ({ nic, ip, prefix }: NicAddress) =>
+      nic === address.nic && prefix === address.prefix && sameNetwork(ip, address.ip, prefix);
+    return { ...address, secondary: linked.slice(0, at).some(isPrimary) };
+  });
+  return [...ipv4, ...localIpv6s().flatMap(findLocalIpv6)];
+}
+
+/**
+ * The interfaces that hold an address. An IPv4 address that the node has, but on no interface with link, is taken to be where a start has
+ * `recorded` it. Undefined if that is unknown. Throws system errors.
+ */
+function kernelPlacesOf(ip: string, recorded: NicAddress | undefined): NicAddress[] | undefined {
+  if (ipFamily(ip) === 6) return findLocalIpv6(ip);
+  const linked = upPlaces4(ip);
+  if (linked.length > 0) return linked;
+  const local = localIpv4s();
+  if (local === undefined) return undefined;
+  if (!local.includes(ip)) return [];
+  return recorded?.ip === ip ? [recorded] : undefined;
+}
+
+function linkedIpv4Addresses(): NicAddress[] {
+  return Object.entries(networkInterfaces()).flatMap(([label, infos = []]) =>
+    infos
+      .filter(({ address }) => ipFamily(address) === 4)
+      .map(({ address, cidr }) => ({
+        nic: splitAlias(label).nic,
+        ip: address,
+        prefix: Number(cidr?.split('/')[1]),
+        label,
+      })),
+  );
+}
+
+/** Each address has a local route, even while its interface is down. Undefined if there is none: a host has at least its loopback address. */
+function localIpv4s(): string[] | undefined {
+  const leaves = (readLocalFile('/proc/net/fib_trie') ?? '').split('|-- ').slice(1);
+  const ips = leaves.filter((leaf) => leaf.includes('/32 host LOCAL')).map((leaf) => leaf.slice(0, leaf.indexOf('\n')));
+  return ips.length > 0 ? ips : undefined;
+}
+
+/** The fourth column is the scope, which is 20 for a link-local address. */
+function localIpv6s(): string[] {
+  const lines = (readLocalFile('/proc/net/if_inet6') ?? '').matchAll(/^([0-9a-f]{32}) \S+ \S+ (?!20 )/gm);
+  return [...new Set([...lines].map(([, digits = '']) => canonicalIp(digits.replace(/.{4}(?!$)/g, '$&:'))))];
+}
+
 /** Where an address is, as text. */
 export function ipListText(places: readonly NicAddress[]): string {
   return places.map(({ ip, prefix, nic }) => `${ip}/${prefix} is on ${nic}`).join(' and ');
@@ -94,12 +181,8 @@ export function isOnActiveInterface(ip: string, nic: string | undefined, prefix:
   return (nic === undefined || place.nic === nic) && (prefix === undefined || place.prefix === prefix);
 }
 
-function upPlaces4(ip: string): Pick<NicAddress, 'nic' | 'prefix'>[] {
-  return Object.entries(networkInterfaces()).flatMap(([name, infos]) =>
-    (infos ?? [])
-      .filter((info) => info.address === ip)
-      .map((info) => ({ nic: splitAlias(name).nic, prefix: Number(info.cidr?.split('/')[1]) })),
-  );
+function upPlaces4(ip: string): NicAddress[] {
+  return linkedIpv4Addresses().filter((address) => address.ip === ip);
 }
 
 /** Reads /proc, because networkInterfaces() does not report a failed duplicate address detection. */

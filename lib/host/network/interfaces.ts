@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
 import { errnoName, tryCall } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
-import { runToEnd } from '../programs/run';
+import { isSilent, runToEnd, silenceFailure } from '../programs/run';
 import type { IpFamily } from './ip-address';
 
 const interfaces = '/sys/class/net';
@@ -25,13 +25,14 @@ export function splitAlias(text: string): { nic: string; label: string | undefin
 /**
  * Resolves an alternative name (`ip link property add ... altname`) to the kernel name, which /sys and address lists use. An unknown name
  * is returned unchanged, and an alias keeps its label. Runs a program only if the name is not in /sys.
- * @throws Failure as runToEnd.
+ * @throws Failure as runToEnd, also if `ip` succeeds and prints nothing.
  */
 export async function kernelNicName(text: string, deadline: Deadline): Promise<string> {
   const { nic, label } = splitAlias(text);
   if (existsSync(directoryOf(nic))) return text;
-  const { code, stdout } = await runToEnd('ip', ['-j', 'link', 'show', 'dev', nic], { deadline, timeoutMs: 5000 });
-  const [link] = code === 0 ? (JSON.parse(stdout || '[]') as { ifname?: string }[]) : [];
+  const answer = await runToEnd('ip', ['-j', 'link', 'show', 'dev', nic], { deadline, timeoutMs: 5000 });
+  if (isSilent(answer)) throw silenceFailure(answer);
+  const [link] = answer.code === 0 ? (JSON.parse(answer.stdout) as { ifname?: string }[]) : [];
   return [link?.ifname ?? nic, ...(label === undefined ? [] : [label])].join(':');
 }
 

@@ -1,6 +1,6 @@
 import { type Deadline, sleep } from '../../ocf/deadline';
 import { Failure, succeeds } from '../../ocf/failure';
-import { type CommandResult, type RunOptions, run, runToEnd } from '../programs/run';
+import { type CommandResult, isSilent, type RunOptions, run, runToEnd } from '../programs/run';
 import { startInBackground } from '../programs/self';
 import { isOnActiveInterface, type NicAddress } from './addresses';
 import { localMacAddresses } from './interfaces';
@@ -53,6 +53,8 @@ async function probe(ip: string, nic: string, limits: RunOptions, held: boolean)
 /** IPv6: a neighbour solicitation, which this node's own kernel does not hear. */
 async function solicit(ip: string, nic: string, limits: RunOptions): Promise<Answer> {
   const result = await runToEnd('ndisc6', ['-q', '-n', '-1', '-r', '1', '-w', '1000', ip, nic], limits);
+  // Some host has answered, but it may be this one.
+  if (isSilent(result)) return undefined;
   return result.code === 0 || result.code === 2 ? hardwareAddress(result) : undefined;
 }
 

@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { runOk } from '../programs/run';
+import { runForOutput } from '../programs/run';
 import { ipAsBits, sameNetwork } from './ip-address';
 
 /** A route of the main table. It leaves out the interface, whose name may differ between hosts. */
@@ -17,12 +17,12 @@ interface PrintedRoute {
   readonly nexthops?: readonly { readonly gateway?: string }[];
 }
 
-/** The unicast routes, with the lowest metric first for each destination. @throws Failure as runOk. */
+/** The unicast routes, with the lowest metric first for each destination. @throws Failure as runForOutput. */
 export async function readRoutes(deadline: Deadline): Promise<Route[]> {
   const routes: Route[] = [];
   for (const family of ['-4', '-6'] as const) {
-    const { stdout } = await runOk('ip', ['-json', family, 'route'], { deadline, timeoutMs: 5000 });
-    for (const { type = 'unicast', dst, nexthops, ...hop } of JSON.parse(stdout || '[]') as PrintedRoute[]) {
+    const json = await runForOutput('ip', ['-json', family, 'route'], { deadline, timeoutMs: 5000 });
+    for (const { type = 'unicast', dst, nexthops, ...hop } of JSON.parse(json) as PrintedRoute[]) {
       if (type !== 'unicast' || dst.startsWith('fe80:')) continue;
       const gateways = (nexthops ?? [hop]).flatMap(({ gateway }) => gateway ?? []);
       routes.push({ to: destinationNetwork(dst, family), via: gateways.sort().join(' and ') });

@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { runOk } from '../programs/run';
+import { runForOutput } from '../programs/run';
 
 export interface Port {
   readonly protocol: 'tcp' | 'udp';
@@ -16,10 +16,10 @@ export interface ListeningSocket extends Port {
   readonly pids: readonly number[];
 }
 
-/** @throws Failure as runOk. */
+/** @throws Failure as runForOutput: `ss` always prints its heading. */
 export async function listeningSockets(deadline: Deadline): Promise<ListeningSocket[]> {
   const args = ['--listening', '--tcp', '--udp', '--numeric', '--processes'];
-  return parseSockets((await runOk('ss', args, { deadline, timeoutMs: 15_000 })).stdout);
+  return parseSockets(await runForOutput('ss', args, { deadline, timeoutMs: 15_000 }));
 }
 
 export function parseSockets(text: string): ListeningSocket[] {

@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { runOk } from './run';
+import { runForOutput } from './run';
 
 /** A service unit on this node. */
 export interface LocalUnit {
@@ -15,12 +15,12 @@ export interface LocalUnit {
   readonly running: boolean;
 }
 
-/** Queries systemd for the state of these units. @throws Failure as runOk. */
+/** Queries systemd for the state of these units. @throws Failure as runForOutput. */
 export function localUnits(names: readonly string[], deadline: Deadline): Promise<LocalUnit[]> {
   return Promise.all(
     names.map(async (name) => {
       const words = ['show', '--property=Id,LoadState,ActiveState,UnitFileState', `${name}.service`];
-      const { stdout } = await runOk('systemctl', words, { deadline, timeoutMs: 15_000 });
+      const stdout = await runForOutput('systemctl', words, { deadline, timeoutMs: 15_000 });
       return {
         name,
         realName: /^Id=(.+)\.service$/m.exec(stdout)?.[1] ?? name,

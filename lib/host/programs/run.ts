@@ -277,6 +277,29 @@ export async function runToEnd(
   throw new Failure(result.timedOut ? 'command-timeout' : 'command-failed', failureText(result));
 }
 
+/**
+ * Runs a query that always prints something, even to say "none", and returns its output. A program may succeed although its output is
+ * lost, as when a security policy forbids it to write. @throws Failure as runOk, also if it prints nothing.
+ */
+export async function runForOutput(
+  program: string,
+  args: readonly string[],
+  options: RunOptions = {},
+): Promise<string> {
+  const result = await runOk(program, args, options);
+  if (isSilent(result)) throw silenceFailure(result);
+  return result.stdout;
+}
+
+/** Whether a command has succeeded without printing anything. */
+export function isSilent({ code, stdout }: Pick<CommandResult, 'code' | 'stdout'>): boolean {
+  return code === 0 && stdout.trim() === '';
+}
+
+export function silenceFailure({ command }: CommandResult): Failure {
+  return new Failure('command-failed', `${redact(command)} printed nothing; a security policy may block its output`);
+}
+
 export function notInstalledFailure(program: string): Failure {
   return new Failure('missing-program', `${program} is not installed on this node`);
 }

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { iniSetting } from '../files/ini-file';
 import { listPaths, readLocalFile } from '../files/local-file';
-import { runOk } from './run';
+import { runForOutput } from './run';
 
 // The dependencies between units, as systemd has loaded them. All names have their suffix.
 
@@ -62,7 +62,7 @@ const busDirectories = ['/etc', '/run', '/usr/local/share', '/usr/share', '/lib'
 
 /**
  * Loads the active units, the `named` ones, and all that these, a boot or D-Bus can start. It follows dependencies forwards, because
- * properties such as WantedBy omit the units that systemd has no reason to keep loaded. @throws Failure as runOk; system errors.
+ * properties such as WantedBy omit the units that systemd has no reason to keep loaded. @throws Failure as runForOutput; system errors.
  */
 export async function loadUnitGraph(named: readonly string[], deadline: Deadline): Promise<UnitGraph> {
   const busServices = readBusServices();
@@ -80,7 +80,7 @@ export async function loadUnitGraph(named: readonly string[], deadline: Deadline
 
 async function showUnits(names: readonly string[], deadline: Deadline): Promise<GraphUnit[]> {
   const properties = `--property=${[...states, ...paths, ...starting, ...stopping].join(',')}`;
-  const { stdout } = await runOk('systemctl', ['show', properties, '--', ...names], { deadline, timeoutMs: 60_000 });
+  const stdout = await runForOutput('systemctl', ['show', properties, '--', ...names], { deadline, timeoutMs: 60_000 });
   return stdout.split('\n\n').map(parseUnit);
 }
 

@@ -4,7 +4,7 @@ import { tryCall } from '../../ocf/failure';
 import { listDir, listPaths, readLocalFile } from '../files/local-file';
 import { trimSlash } from '../files/paths';
 import { allProcesses, openFiles, programName } from '../programs/processes';
-import { runOk } from '../programs/run';
+import { isSilent, run, runOk, silenceFailure } from '../programs/run';
 import { isClusterFileSystem, type Mount, mountAt, readMounts, resolveSymlinks } from './mounts';
 
 /** A disk, a partition or a logical volume. */
@@ -148,9 +148,23 @@ function isClaimed(path: string): boolean {
   return file === undefined;
 }
 
-/** The signatures on a device: file systems, partition tables, RAID, LVM, LUKS and others. @throws Failure as runOk. */
+/** The signatures on a device: file systems, partition tables, RAID, LVM, LUKS and others. @throws Failure as runForOutput. */
 export async function signaturesOn(path: string): Promise<{ readonly type: string; readonly label: string }[]> {
-  const { stdout } = await runOk('wipefs', ['--no-act', '--json', '--output', 'TYPE,LABEL', path]);
-  const found: { type: string; label: string | null }[] = JSON.parse(stdout || '{}').signatures ?? [];
+  const answer = await runOk('wipefs', ['--no-act', '--json', '--output', 'TYPE,LABEL', path]);
+  if (isSilent(answer)) {
+    // Older versions, such as that of EL8, print nothing for a blank device.
+    if (await isBlankForBlkid(path)) return [];
+    throw silenceFailure(answer);
+  }
+  const found: { type: string; label: string | null }[] = JSON.parse(answer.stdout).signatures ?? [];
   return found.map(({ type, label }) => ({ type, label: label ?? '' }));
+}
+
+export const blkidFoundNothing = 2;
+
+/** blkid answers with its exit code. Only for a partition does it succeed without a signature, and print the entry in the disk's table. */
+async function isBlankForBlkid(path: string): Promise<boolean> {
+  const { code, stdout, stderr } = await run('blkid', ['-p', '-o', 'udev', path]);
+  if (code === blkidFoundNothing) return stderr === '';
+  return code === 0 && /^ID_PART_ENTRY_/m.test(stdout) && !/^ID_(FS|PART_TABLE)_TYPE=/m.test(stdout);
 }

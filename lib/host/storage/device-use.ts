@@ -1,7 +1,8 @@
-import { constants as fileConstants, statSync } from 'node:fs';
+import { constants as fileConstants, realpathSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
+import { listDir, readLocalFile } from '../files/local-file';
 import { runChild } from '../programs/child';
 import { allProcesses } from '../programs/processes';
 import { runOk } from '../programs/run';
@@ -14,9 +15,17 @@ export async function devicesAt(path: string, deadline: Deadline): Promise<Block
   let nodes = [path];
   if (tryCall(() => statSync(path).isFile())) {
     const { stdout } = await runOk('losetup', ['--associated', path], { deadline });
-    nodes = stdout.match(/^\/dev\/loop\d+/gm) ?? [];
+    nodes = stdout.match(/^\/dev\/loop\d+/gm) ?? loopDevicesOf(realpathSync(path));
   }
   return nodes.flatMap((node) => blockDevice(node) ?? []);
+}
+
+/** Confirms an empty answer of losetup. That is asked first, because it also finds a file that was attached under another name. */
+function loopDevicesOf(file: string): string[] {
+  const backingFile = (name: string) => tryCall(() => readLocalFile(`/sys/block/${name}/loop/backing_file`));
+  return listDir('/sys/block')
+    .filter((name) => backingFile(name) === `${file}\n`)
+    .map((name) => `/dev/${name}`);
 }
 
 const printErrorOfOpen = 'print sysopen(DEVICE, $ARGV[0], $ARGV[1]) ? 0 : $! + 0';

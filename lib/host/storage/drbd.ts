@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
-import { readLocalFile } from '../files/local-file';
-import { runOk, runToEnd } from '../programs/run';
+import { listDir, readLocalFile } from '../files/local-file';
+import { isSilent, runOk, runToEnd, silenceFailure } from '../programs/run';
 
 // The state of DRBD in this node's kernel. `drbdsetup events2` prints it in the same words for DRBD 8.4 and 9, and needs no configuration.
 
@@ -49,12 +49,14 @@ export async function moduleVersion(deadline: Deadline): Promise<string | undefi
   return drbdVersion() ?? /^\d\S*/.exec((await ask()).stdout)?.[0];
 }
 
-/** All resources that are up. @throws Failure as runOk. */
+/** All resources that are up. @throws Failure as runForOutput. */
 export async function drbdStates(deadline: Deadline): Promise<DrbdState[]> {
   // Without the kernel module no resource is up, and running drbdsetup would load it.
   if (drbdVersion() === undefined) return [];
-  const { stdout } = await runOk('drbdsetup', ['events2', '--now', '--statistics'], { deadline, timeoutMs: 15_000 });
-  return parseDrbdStates(stdout);
+  const answer = await runOk('drbdsetup', ['events2', '--now', '--statistics'], { deadline, timeoutMs: 15_000 });
+  // A resource that is up has a block device.
+  if (isSilent(answer) && listDir('/sys/block').some((name) => /^drbd\d/.test(name))) throw silenceFailure(answer);
+  return parseDrbdStates(answer.stdout);
 }
 
 /** Undefined if the resource is down on this node. @throws Failure as runOk. */

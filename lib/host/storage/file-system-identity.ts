@@ -2,9 +2,18 @@ import { join } from 'node:path';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { findProcesses } from '../programs/process-search';
-import { type CommandResult, failureCause, failureText, isInstalled, run, runOk } from '../programs/run';
+import {
+  type CommandResult,
+  failureCause,
+  failureText,
+  isInstalled,
+  isSilent,
+  run,
+  runOk,
+  silenceFailure,
+} from '../programs/run';
 import { runWithTempDirectory } from '../run-state';
-import type { BlockDevice } from './block-device';
+import { type BlockDevice, blkidFoundNothing } from './block-device';
 import { directReadCommand } from './direct-read';
 
 // Which file system or physical volume a device holds, and how large that is. Nothing here mounts the device, claims it or writes to it.
@@ -17,7 +26,6 @@ export interface FileSystemIdentity {
 }
 
 const answerMs = 15_000;
-const blkidFoundNothing = 2;
 
 /**
  * blkid gets a copy of the start of the device, which is read past the page cache: another host writes to the disk, so cached blocks would
@@ -30,6 +38,7 @@ export async function readFileSystemIdentity({ real }: BlockDevice, deadline: De
     if (copied.code !== 0) throw new Failure('command-failed', failureCause(copied));
     const found = await run('blkid', ['-p', '-o', 'udev', copy], { deadline });
     if (found.code !== 0 && found.code !== blkidFoundNothing) throw new Error(failureText(found));
+    if (isSilent(found)) throw silenceFailure(found);
     const value = (name: string) => new RegExp(`^ID_FS_${name}=(.+)$`, 'm').exec(found.stdout)?.[1];
     return { type: value('TYPE'), uuid: value('UUID_ENC'), label: value('LABEL_ENC') };
   });

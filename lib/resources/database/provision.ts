@@ -116,6 +116,12 @@ export interface ServerProvisioner {
 /** The name that xCAT's own set-up programs give the database. */
 export const databaseName = 'xcatdb';
 
+/** The lines of a list of a server's databases, which always has the server's own. @throws Failure `db-provision` if it is empty. */
+export function listedDatabases(server: string, answer: string): string[] {
+  if (answer === '') throw new Failure('db-provision', `the client of ${server} printed no list of databases`);
+  return answer.split('\n');
+}
+
 /**
  * Runs statements through a client's standard input, since they may contain a password. `stop` aborts the client. @throws Failure
  * `db-provision`.

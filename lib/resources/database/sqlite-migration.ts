@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { failureText, run } from '../../host/programs/run';
+import { failureText, isSilent, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { configurationDirectory } from '../../xcat/layout';
@@ -39,6 +39,7 @@ export async function readTables(
   const options = { deadline, timeoutMs: readMs, input: questions.join(''), stop };
   const result = await run('sqlite3', [...scriptFlags, '-header', '-ascii'], options);
   if (result.code !== 0) throw new Failure('xcat-dump', failureText(result));
+  if (questions.length > 0 && isSilent(result)) throw new Failure('xcat-dump', 'sqlite3 printed no table');
   // U+FFFD stands where the output was not valid UTF-8.
   const damaged = result.stdout.split(tableSeparator).find((text) => text.includes('\ufffd'));
   if (damaged !== undefined) {

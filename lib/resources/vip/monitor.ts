@@ -1,7 +1,7 @@
 import { uptimeSeconds } from '../../host/clock';
 import { currentHostname, isHostnamePinned } from '../../host/names/hostname';
 import { isApplied, missingSettingText } from '../../host/names/name-service';
-import { ipListText, isOnActiveInterface, type NicAddress, nicAddresses } from '../../host/network/addresses';
+import { ipListText, isOnActiveInterface, type NicAddress, placesOfAddress } from '../../host/network/addresses';
 import { kernelNicName, linkState, splitAlias } from '../../host/network/interfaces';
 import type { ActionContext, Outcome } from '../../ocf/agent';
 import { Failure, type Problem } from '../../ocf/failure';
@@ -31,13 +31,14 @@ export async function expectedNic(
  */
 export async function addressProblem(
   expected: ExpectedAddress,
+  state: VipState | undefined,
   checkLink: boolean,
   { deadline, isInitialProbe }: ActionContext,
 ): Promise<Outcome | undefined> {
   const { ip, nic, prefix } = expected;
   if (isOnActiveInterface(ip, nic, prefix)) return undefined;
 
-  const places = (await nicAddresses(deadline)).filter((address) => address.ip === ip);
+  const places = await placesOfAddress(ip, state?.address, deadline);
   const [held] = places;
   if (!held) return notRunning(whyAbsent(expected), isInitialProbe);
 

@@ -1,7 +1,7 @@
 import { restoreHostname, withNamesLock } from '../../host/names/hostname';
 import { undoNameEdits } from '../../host/names/name-service';
 import { removeResolvedDropIn } from '../../host/names/resolved';
-import { nicAddresses, removeAddress } from '../../host/network/addresses';
+import { type NicAddress, placesOfAddress, removeAddress } from '../../host/network/addresses';
 import { resetTcpConnections } from '../../host/network/neighbours';
 import type { ActionContext } from '../../ocf/agent';
 import { Failure } from '../../ocf/failure';
@@ -30,9 +30,13 @@ export async function resetConnections(ip: string, { deadline, log }: ActionCont
     log.warning(`connections at ${ip} that were not cut: ${left}; the kernel may lack CONFIG_INET_DIAG_DESTROY`);
 }
 
-/** Removes the address from every interface, and verifies that it is gone. @throws Failure `vip-stays`. */
-export async function takeDownAddress(ip: string, { deadline, log }: ActionContext): Promise<void> {
-  const places = async () => (await nicAddresses(deadline)).filter((address) => address.ip === ip);
+/** Removes the address from every interface, and verifies that it is gone. @throws Failure `vip-stays`, or as placesOfAddress. */
+export async function takeDownAddress(
+  ip: string,
+  recorded: NicAddress | undefined,
+  { deadline, log }: ActionContext,
+): Promise<void> {
+  const places = () => placesOfAddress(ip, recorded, deadline);
   let error: string | undefined;
   for (const address of await places()) {
     log.info(`removing ${ip}/${address.prefix} from ${address.nic}`);

@@ -17,7 +17,7 @@ import { wordsOf } from '../../../ocf/parameters';
 import { cfglocFile } from '../../../xcat/cfgloc';
 import { dbServerPaths } from '../../../xcat/database-servers';
 import { addedListenIps, listensOn, virtualListenAddresses } from '../listeners';
-import { type DatabaseSpec, databaseName, runStatements, type ServerProvisioner } from '../provision';
+import { type DatabaseSpec, databaseName, listedDatabases, runStatements, type ServerProvisioner } from '../provision';
 import { fillTables } from '../sqlite-migration';
 import { rootPasswordAdvice } from './errors';
 import { isYes, likePattern, missingPrivileges } from './grants';
@@ -76,7 +76,7 @@ export const mariadbProvisioner: ServerProvisioner = {
   dropAddress: (address, deadline) => dropAccounts((host) => host === address, deadline),
   withoutAccess: async (addresses, deadline) => addressesWithoutAccess(await accounts(deadline), addresses),
   exists: async (deadline) =>
-    (await runSql(`SHOW DATABASES LIKE '${databaseName}'`, deadline)) !== '' ||
+    listedDatabases('MariaDB', await runSql('SHOW DATABASES', deadline)).includes(databaseName) ||
     (await accountHosts(deadline)).length > 0,
   fill: async (tables, wanted, deadline, stop) =>
     fillTables(tables, {

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { failureCause, runOk } from '../../../host/programs/run';
+import { failureCause, runForOutput } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { redact } from '../../../ocf/secrets';
 import { dbConfigDirectories } from '../../../xcat/database-servers';
@@ -82,7 +82,7 @@ export async function loadPostgresql(directory: string, dumps: readonly Dump[], 
 /** The data directory holds the settings made with ALTER SYSTEM and, except on Debian, all other settings too. */
 export async function postgresqlConfiguration(): Promise<string[]> {
   const { data } = await localServer(Deadline.in(queryMs));
-  const names = (await runOk('ls', ['-1', '--', `${data}/`])).stdout.split('\n');
+  const names = (await runForOutput('ls', ['-1', '--', `${data}/`])).split('\n');
   const files = names.filter((name) => /\.(conf|crt|key)$|^conf\.d$/.test(name));
   return [...dbConfigDirectories('postgresql'), ...files.map((name) => join(data, name))];
 }

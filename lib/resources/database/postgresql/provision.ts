@@ -16,6 +16,7 @@ import { addedListenIps, listensOn, type VirtualAddresses, virtualListenAddresse
 import {
   type DatabaseSpec,
   databaseName,
+  listedDatabases,
   type OriginalServerState,
   runStatements,
   type ServerProvisioner,
@@ -167,7 +168,9 @@ export const postgresqlProvisioner: ServerProvisioner = {
 
   async exists(deadline) {
     const names = `SELECT datname FROM pg_database UNION SELECT rolname FROM pg_roles`;
-    return (await runSql(names, deadline)).split('\n').some((name) => name === databaseName || name === account);
+    return listedDatabases('PostgreSQL', await runSql(names, deadline)).some(
+      (name) => name === databaseName || name === account,
+    );
   },
 
   /** Creates the account and its database. The account must be the owner, because from PostgreSQL 15 on no other may create tables. */
@@ -268,6 +271,8 @@ async function editAsPostgres(path: string, edit: (text: string) => string, dead
   const next = `${file}.xcatha-next`;
   // A program's output is read as UTF-8, which a comment in the file need not be.
   const bytes = Buffer.from(await outputAsPostgres(['base64', file], limit), 'base64');
+  if (bytes.length === 0 && (await runAsPostgres(['test', '-s', file], limit)).code !== 1)
+    throw new Failure('db-provision', `cannot read ${file}: base64 printed nothing`);
   const input = Readable.from(encodeLossless(edit(decodeLossless(bytes))));
   // The file may hold the password for an LDAP or RADIUS server, so the new one begins private.
   await outputAsPostgres(['install', '--mode=0600', '/dev/null', next], limit);

@@ -11,7 +11,7 @@ import { lineWords } from '../../../host/files/text-file';
 import { namesInLine, readHosts } from '../../../host/names/hosts-file';
 import { nicAddresses } from '../../../host/network/addresses';
 import { coversNetwork, findNetworkOf, isIPv4, type Network } from '../../../host/network/ip-address';
-import { runOk } from '../../../host/programs/run';
+import { runForOutput } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import type { SiteTable } from '../../../xcat/client';
 import { virtualAddressesHere } from '../../vip/state';
@@ -125,7 +125,7 @@ function mostSpecific<T extends Network>(networks: readonly T[], inner: Network)
 
 /** The routes in the output of `ip -json -4 route`, with the loopback network. Of several for one network the kernel lists the best first. */
 export function parseIpRoutes(json: string): KernelRoute[] {
-  const listed: { dst: string; gateway?: string; prefsrc?: string }[] = JSON.parse(json || '[]');
+  const listed: { dst: string; gateway?: string; prefsrc?: string }[] = JSON.parse(json);
   return [...listed, { dst: '127.0.0.0/8' }]
     .filter(({ dst }, index, all) => all.findIndex((other) => other.dst === dst) === index)
     .map(({ dst, gateway, prefsrc }) => {
@@ -134,9 +134,9 @@ export function parseIpRoutes(json: string): KernelRoute[] {
     });
 }
 
-/** Returns the files that `correctDnsConfiguration` would write. @throws Failure as runOk; system errors. */
+/** Returns the files that `correctDnsConfiguration` would write. @throws Failure as runForOutput; system errors. */
 export async function dnsCorrections(site: DnsSettings, deadline: Deadline): Promise<ConfigFiles> {
-  const { stdout } = await runOk('ip', ['-json', '-4', 'route'], { deadline, timeoutMs: 5000 });
+  const routes = await runForOutput('ip', ['-json', '-4', 'route'], { deadline, timeoutMs: 5000 });
   const virtual = virtualAddressesHere();
   let nics: readonly string[] = [];
   if (site.dnsInterfaces && virtual.length > 1) {
@@ -144,7 +144,7 @@ export async function dnsCorrections(site: DnsSettings, deadline: Deadline): Pro
     nics = makednsInterfaces(site.dnsInterfaces, own, readHosts());
   }
   const chosen = virtual.filter(({ nic }) => nics.includes(nic));
-  return namedConfigForVips(readNamedConf(site), virtual, parseIpRoutes(stdout), chosen);
+  return namedConfigForVips(readNamedConf(site), virtual, parseIpRoutes(routes), chosen);
 }
 
 /**

@@ -8,7 +8,7 @@ const root = '1 0 8:1 / / rw - ext4 /dev/sda1 rw';
 async function refused(t: Test, mounts: readonly string[], fstab = ''): Promise<string[]> {
   const lines = [root, ...mounts.map((line, at) => `${at + 2} 1 ${line}`)];
   const files = { '/proc/self/mountinfo': `${lines.join('\n')}\n`, '/etc/fstab': fstab };
-  machine(t, { files, programs: { systemctl: () => '' } });
+  machine(t, { files, programs: { systemctl: () => 'Id=default.target' } });
   return (await frozenMountProblems(['/install', '/tftpboot'])).map(({ evidence }) => evidence);
 }
 

@@ -29,7 +29,7 @@ async function host(t: Test) {
   };
   machine(t, {
     files: { '/proc/net/route': 'none', '/usr/sbin/nft': '' },
-    programs: { find, nft: () => world.rules, ss: () => '' },
+    programs: { find, nft: () => world.rules, ss: () => 'Netid State' },
   });
   mkdirSync(stateDirectory, { recursive: true });
   const look = async () => JSON.stringify(await noticeChanges(scope, false, true, minute()));

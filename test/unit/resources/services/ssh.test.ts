@@ -75,7 +75,7 @@ for (const [title, named, passed] of [
 const hostKey = { '/etc/ssh/ssh_host_rsa_key': 'own' };
 
 test("an installation deletes the keys that are no longer used, and a removal all of them, but never the host's own", async (t) => {
-  const mn1 = machine(t, { files: hostKey, programs: { sshd: () => '', systemctl: () => '' } });
+  const mn1 = machine(t, { files: hostKey, programs: { sshd: () => 'port 22', systemctl: () => '' } });
   const install = (...keys: string[]) => installSsh(sshFiles({ keys, certificates: [] }, []), Deadline.in(60_000));
   await install('rsa', 'ed25519');
   await install('rsa');

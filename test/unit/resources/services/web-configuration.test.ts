@@ -1,4 +1,5 @@
 import { test } from 'tap';
+import * as programs from '../../../../lib/host/programs/run';
 import { Deadline } from '../../../../lib/ocf/deadline';
 
 const lib = '../../../../lib';
@@ -17,7 +18,11 @@ test("only the site's own Apache includes are listed", async (t) => {
     paths.filter((path) => path !== `${top}/available/charset.conf`);
   const { customApacheFiles } = t.mockRequire(`${lib}/resources/services/web-configuration`, {
     [`${lib}/resources/services/catalogue`]: { unitsOf: () => ['httpd'] },
-    [`${lib}/host/programs/run`]: { isInstalled: () => true, run: async () => ({ code: 0, stdout: listing }) },
+    [`${lib}/host/programs/run`]: {
+      ...programs,
+      isInstalled: () => true,
+      run: async () => ({ code: 0, stdout: listing }),
+    },
     [`${lib}/host/packages`]: { modifiedOrUnownedFiles },
   });
   t.strictSame(await customApacheFiles(Deadline.in(60_000)), [`${top}/httpd.conf`, `${top}/site.conf`]);

@@ -83,7 +83,7 @@ test('a resumed run of release e528c78 makes the preliminary copy, unless its da
 async function problemsOn(t: Test, shared: string, changes: object = {}, further = ''): Promise<string> {
   const mountinfo = `1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 0:9 / /shared rw - ${shared}\n${further}`;
   const files = { '/proc/self/mountinfo': mountinfo, '/install/file': '', '/shared/file': '' };
-  machine(t, { files, programs: { systemctl: () => '' } });
+  machine(t, { files, programs: { systemctl: () => 'Id=default.target' } });
   const context = sampleContext('/var/lib/xcatha/journal.json', { fileSystem: shared.split(' ')[0], ...changes });
   return JSON.stringify((await copyDataStep.check(context)).problems ?? []);
 }
