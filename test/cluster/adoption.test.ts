@@ -24,7 +24,7 @@ const withQemu = Boolean(process.env.LAB_QEMU);
 const computeNodes = [
   { name: 'cn1', network: 0, ip: '10.88.0.11', mac: '52:54:00:00:00:11', netboot: 'xnba', groups: 'all,compute' },
   { name: 'login1', network: 0, ip: '10.88.0.12', mac: '52:54:00:00:00:12', netboot: 'pxe', groups: 'login' },
-  { name: 'cn2', network: 0, ip: '10.88.0.15', mac: '52:54:00:00:00:15', netboot: 'ipxe', groups: 'all,compute' },
+  { name: 'cn32', network: 0, ip: '10.88.0.32', mac: '52:54:00:00:00:32', netboot: 'ipxe', groups: 'all,compute' },
   { name: 'cn3', network: 1, ip: '10.89.0.13', mac: '52:54:00:00:00:13', netboot: 'pxe', groups: 'all,compute' },
 ] as const;
 const qemuNode = { name: 'cn4', ip: '10.88.0.14', mac: '52:54:00:00:00:14', netboot: 'pxe', groups: 'all,compute' };
