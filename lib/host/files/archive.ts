@@ -147,5 +147,6 @@ export function killExtraction(top: string): void {
 export async function sha256(file: string, stop?: AbortSignal): Promise<string> {
   const result = await run('sha256sum', [], { inputFile: file, timeoutMs: tarTimeoutMs, stop });
   if (result.code !== 0) throw new Error(`cannot read ${file}: ${failureCause(result)}`);
+  if (result.stdout === '') throw new Error(`cannot read ${file}: sha256sum printed nothing`);
   return result.stdout.slice(0, 64);
 }
