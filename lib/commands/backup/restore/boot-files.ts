@@ -15,7 +15,7 @@ import { rearmWarnings } from '../armed-nodes';
 import { pathsSparedOnHost } from '../format';
 import { readDumpedTable } from './csv-dump';
 import { disarmDhcpHosts } from './disarm-dhcp';
-import { disarmBootFiles, findArmedFiles, isStray, newScriptArchive } from './disarm-files';
+import { disarmBootFiles, findArmedFiles, newScriptArchive } from './disarm-files';
 import { type RestoreDetails, type RestoreSource, unpackArchive } from './source';
 
 /** The restored data set. */
@@ -70,12 +70,12 @@ export async function keptBootFileWarnings(restore: RestoreDetails, directory: s
   const { tftp } = servedDirectories(await restoredSite(restore));
   if (!isBelow(tftp, restore.kept)) return [];
   const armed = await findArmedFiles(directory + tftp);
-  const strays = armed.filter(isStray).map(({ path }) => path.slice(directory.length));
-  const advice = `it keeps them in ${join(recordsDirectory(directory), 'kept')}`;
+  const strays = armed.filter(({ isStray }) => isStray).map(({ path }) => path.slice(directory.length));
+  const advice = `if you need one afterwards, take it from ${join(recordsDirectory(directory), 'kept')}`;
   return [
     ...rearmWarnings(armed, `the boot files of ${tftp}`),
     ...(strays.length > 0
-      ? [warning(itemList('the restore sets aside these files, which may erase a node', strays), advice)]
+      ? [warning(itemList('the restore disarms or removes these files, which may erase a node', strays), advice)]
       : []),
   ];
 }

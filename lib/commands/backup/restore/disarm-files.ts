@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, parse, relative } from 'node:path';
+import { flushStorage } from '../../../changes/transfer/file-operations';
 import { type Finding, itemList, shortListText, warning } from '../../../findings/finding';
-import { replaceFile } from '../../../host/files/atomic-file';
 import { findPaths } from '../../../host/files/find';
 import { readLocalFile } from '../../../host/files/local-file';
 import { isBelow } from '../../../host/files/paths';
@@ -36,7 +36,10 @@ interface ServedFile {
   readonly isLink: boolean;
 }
 
-type ArmedFile = ServedFile & NodeScript & Rearming;
+interface ArmedFile extends ServedFile, NodeScript, Rearming {
+  /** No known loader has written it here. It belongs to a newer xCAT, or is the site's own copy. */
+  readonly isStray: boolean;
+}
 
 /** The scripts of nodeset that may erase a node, under all their names and wherever they lie. @throws Error. */
 export async function findArmedFiles(tftpDirectory: string, reach: Reach = 'inside'): Promise<ArmedFile[]> {
@@ -44,10 +47,24 @@ export async function findArmedFiles(tftpDirectory: string, reach: Reach = 'insi
     const script = readNodeScript(path);
     if (!script || isHarmlessState(script.state)) return [];
     const [node = ''] = nodesOfBootFiles([path]);
-    const isMain = script.loader !== undefined && script.state !== '' && node === basename(path);
+    const isStray = isLink || script.loader?.syntax === undefined || isCopyOfScript(path);
+    const isMain = !isStray && script.state !== '' && node === basename(path);
     const image = /xcat\/osimage\/([^/\s]+)\//.exec(script.text)?.[1];
-    return { ...script, path, isLink, node, argument: isMain ? nodesetArgument(script.state, image) : undefined };
+    return {
+      ...script,
+      path,
+      isLink,
+      isStray,
+      node,
+      argument: isMain ? nodesetArgument(script.state, image) : undefined,
+    };
   });
+}
+
+/** Such as cn1.bak or cn1~, beside cn1. */
+function isCopyOfScript(path: string): boolean {
+  const original = path.replace(/(\.(?!uefi$)[^./]*|~)$/, '');
+  return original !== path && readNodeScript(original) !== undefined;
 }
 
 async function filesIn(tftpDirectory: string, reach: Reach): Promise<ServedFile[]> {
@@ -73,19 +90,14 @@ function targetOf(path: string): string | undefined {
   return tryCall(() => realpathSync(path), 'ENOENT', 'ENOTDIR', 'ELOOP');
 }
 
-/** A script outside the loaders' directories belongs to a newer xCAT, or is the site's own copy. */
-export function isStray({ loader, isLink }: ArmedFile): boolean {
-  return isLink || loader?.syntax === undefined;
-}
-
 /** Returns a new place in the data set in `directory` for the files that are set aside. */
 export function newScriptArchive(directory: string): string {
   return newArchiveDirectory(directory, 'boot-files');
 }
 
 /**
- * Disarms all scripts, and verifies that. A stray one is first kept below `archive`, and is removed if its language is unknown.
- * Returns a warning that names those. @throws Error.
+ * Disarms all scripts, and verifies that. Each is first kept below `archive`, and one in an unknown language is removed.
+ * Returns a warning that names the stray ones. @throws Error.
  */
 export async function disarmBootFiles(
   tftpDirectory: string,
@@ -95,12 +107,16 @@ export async function disarmBootFiles(
   await removeInstallerLinks(tftpDirectory);
   const armed = await findArmedFiles(tftpDirectory, reach);
   if (armed.length === 0) return [];
-  const strays = armed.filter(isStray).map(({ path }) => path);
-  await keepFiles(strays, tftpDirectory, archive);
+  await keepFiles(
+    armed.map(({ path }) => path),
+    tftpDirectory,
+    archive,
+  );
   for (const file of armed) disarm(file, tftpDirectory);
 
   const left = (await findArmedFiles(tftpDirectory, reach)).map(({ path }) => path);
   if (left.length > 0) throw new Error(`these boot files may still erase a node: ${shortListText(left)}`);
+  const strays = armed.filter(({ isStray }) => isStray).map(({ path }) => path);
   return keptFileWarnings(strays, tftpDirectory, archive);
 }
 
@@ -146,8 +162,9 @@ async function keepFiles(paths: readonly string[], tftpDirectory: string, archiv
   for (const path of paths) {
     const copy = join(archive, relative(tftpDirectory, path));
     mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
-    await replaceFile(copy, readFileSync(path), 0o600);
+    writeFileSync(copy, readFileSync(path), { mode: 0o600 });
   }
+  if (paths.length > 0) await flushStorage(archive);
 }
 
 function keptFileWarnings(paths: readonly string[], tftpDirectory: string, archive: string): Finding[] {
@@ -155,8 +172,8 @@ function keptFileWarnings(paths: readonly string[], tftpDirectory: string, archi
   const names = paths.map((path) => relative(tftpDirectory, path)).sort();
   return [
     warning(
-      itemList('these files in the TFTP directory could have erased a node, and were set aside', names),
-      `they are kept in ${archive}; nodeset writes a node's script anew`,
+      itemList('these files in the TFTP directory could have erased a node, and were disarmed or removed', names),
+      `if you need one, take it from ${archive}`,
     ),
   ];
 }

@@ -67,7 +67,13 @@ export const disarmTablesStep: typeof attachStep = {
       await databaseFor(database).start(databaseContext());
     }
     const deadline = Deadline.in(tablesMs);
-    const read = (table: string): Promise<Row[]> => readLocalTable(table, deadline);
+    // Without xcatd, each table takes seconds.
+    const tables = new Map<string, Promise<Row[]>>();
+    const read = (table: string): Promise<Row[]> => {
+      const rows = tables.get(table) ?? readLocalTable(table, deadline);
+      tables.set(table, rows);
+      return rows;
+    };
     // Without its database, tabdump shows empty tables.
     if ((await read('site')).length === 0) throw new Error('xCAT cannot read the restored tables');
     // The files come first: the run after a killed one finds no armed node in tables that it has changed.
@@ -77,6 +83,7 @@ export const disarmTablesStep: typeof attachStep = {
     for (const one of warnings) warn(one);
     for (const [table, cells] of Object.entries(changes))
       if (cells.length > 0) await updateCells(table, cells, deadline, stop);
+    tables.delete('chain');
     if (changes.chain.length > 0) await verifyChain(read);
   },
 };
@@ -99,29 +106,24 @@ export async function disarmFilesOfTables(
   const noderes = await read('noderes');
   // Any other directory has not been restored, and may be another host's.
   const isRestored = (tftp: string): boolean => isBelow(resolve('/', tftp), [directory, ...paths]);
-  const unknown = await armedNodesWith('netboot', (method) => !isKnownBootMethod(method), read, noderes);
-  const elsewhere = await armedNodesWith('tftpdir', (tftp) => !isRestored(tftp), read, noderes);
+  const unknown = await armedWithUnknownLoader(read);
+  const elsewhere = await armedNodesWith('tftpdir', (tftp) => !isRestored(tftp), read);
   const warnings: Finding[] = [];
   for (const tftp of tftpDirectories({ site: await read('site'), noderes }).filter(isRestored)) {
     const archive = newScriptArchive(directory);
     warnings.push(...(await disarmBootFiles(tftp, archive, 'through-links')));
     warnings.push(...(await setAsideFilesOf(unknown, tftp, archive)));
   }
-  return [
-    ...warnings,
-    ...unverifiedWarnings(unknown, 'xcatha does not know their noderes.netboot'),
-    ...unverifiedWarnings(elsewhere, 'their noderes.tftpdir is not in the shared data'),
-  ];
+  return [...warnings, ...unverifiedWarnings(elsewhere, 'their noderes.tftpdir is not in the shared data')];
+}
+
+function armedWithUnknownLoader(read: RowSource): Promise<string[]> {
+  return armedNodesWith('netboot', (method) => !isKnownBootMethod(method), read);
 }
 
 /** The armed nodes that have a value in a column of noderes, for which `matches` is true. */
-async function armedNodesWith(
-  column: string,
-  matches: (value: string) => boolean,
-  read: RowSource,
-  noderes: readonly Row[],
-): Promise<string[]> {
-  const values = await columnValues(noderes, column);
+async function armedNodesWith(column: string, matches: (value: string) => boolean, read: RowSource): Promise<string[]> {
+  const values = await columnValues(await read('noderes'), column);
   if (![...values.values()].some(matches)) return [];
   const groups = await columnValues(await read('nodelist'), 'groups');
   return (await findArmedNodes(read)).flatMap(({ node }) => {
@@ -136,7 +138,7 @@ function unverifiedWarnings(nodes: readonly string[], reason: string): Finding[]
   return [
     warning(
       `the boot files of ${nodeRange(nodes)} may still erase them, because ${reason}`,
-      remedy`before they boot, run on the active node: ${commands}`,
+      remedy`before they boot, correct that attribute if it is wrong, and run on the active node: ${commands}`,
     ),
   ];
 }
@@ -182,6 +184,7 @@ export async function planDisarming(read: RowSource): Promise<Disarming> {
     ],
     warnings: [
       ...rearmWarnings(armed, place),
+      ...unverifiedWarnings(await armedWithUnknownLoader(source), 'xcatha does not know their noderes.netboot'),
       ...redefineWarnings(undiscovered, place),
       ...(site.length > 0 ? [endedDiscoveryWarning] : []),
     ],

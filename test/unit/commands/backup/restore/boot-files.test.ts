@@ -65,6 +65,7 @@ test('every loader boots an armed node from its disk afterwards, under each of i
     for (const path of [...Object.keys(files), ...Object.keys(hardLinks)]) {
       t.match(read(path), /^#boot$/m, `${state}: ${path}`);
       t.notMatch(read(path), kernel);
+      t.match(readFileSync(join(t.testdirName, 'kept', path), 'utf8'), kernel, 'it is kept');
     }
     t.match(read('pxelinux.cfg/0A580001'), 'LOCALBOOT 0');
     t.match(read('xcat/xnba/nodes/cn1.uefi'), /^exit 1$/m);
@@ -107,12 +108,12 @@ test("the files of harmless states, of networks and the site's own stay as they 
 });
 
 test('a script for UEFI is disarmed if its node boots from the disk, or has no other file', async (t) => {
-  const nodes = t.testdir({
-    xcat: { xnba: { nodes: { cn1: '#!gpxe\n#boot\nexit\n', 'cn1.uefi': uefi, 'cn2.uefi': uefi } } },
+  const top = t.testdir({
+    tftp: { xcat: { xnba: { nodes: { cn1: '#!gpxe\n#boot\nexit\n', 'cn1.uefi': uefi, 'cn2.uefi': uefi } } } },
   });
-  await disarmBootFiles(nodes, join(nodes, 'kept'));
+  await disarmBootFiles(join(top, 'tftp'), join(top, 'kept'));
   for (const name of ['cn1.uefi', 'cn2.uefi'])
-    t.equal(readFileSync(join(nodes, 'xcat/xnba/nodes', name), 'utf8'), '#!gpxe\n#boot\nexit 1\n');
+    t.equal(readFileSync(join(top, 'tftp/xcat/xnba/nodes', name), 'utf8'), '#!gpxe\n#boot\nexit 1\n');
 });
 
 test('a script outside the known directories is kept, named, and disarmed or removed', async (t) => {
@@ -169,10 +170,11 @@ test('the plan has the commands for the boot files that stay on the storage', as
   const top = t.testdir({ '.xcatha': { luggage: { 'site.json': '{"tftpDirectory":"/tftp"}' } } });
   execFileSync('tar', ['-cf', 'xcat.tar', './.xcatha'], { cwd: top });
   const files = { ...filesOf('cn1', 'install a-b'), ...filesOf('cn2', 'install a-b'), ...filesOf('cn3', 'runcmd=a b') };
-  writeFiles(join(top, 'tftp'), files);
+  writeFiles(join(top, 'tftp'), { ...files, 'xcat/ipxe/nodes/cn1.bak': files['xcat/ipxe/nodes/cn1'] });
   for (const [link, file] of Object.entries(hardLinks)) linkSync(join(top, 'tftp', file), join(top, 'tftp', link));
   const warnings = (kept: string[]) => keptBootFileWarnings({ path: top, backup: {}, kept } as RestoreDetails, top);
-  const [{ evidence, remedy }] = await warnings(['/tftp']);
+  const [{ evidence, remedy }, copies] = await warnings(['/tftp']);
+  t.match(copies.evidence, /: \/tftp\/xcat\/ipxe\/nodes\/cn1\.bak$/, 'a copy is no node');
   t.match(evidence, /: cn\[1-3\]$/);
   t.same(
     remedyLines(remedy)

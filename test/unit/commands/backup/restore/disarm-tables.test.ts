@@ -98,9 +98,10 @@ test("the files of an armed node with an unknown loader are set aside, and a nod
   t.match(readFileSync(join(top, 'nas/pxelinux.cfg/cn3'), 'utf8'), 'vmlinuz', 'a directory that is not shared stays');
 
   const data = { directory: join(top, 'shared'), paths: [join(top, 'tftp'), join(top, 'nas')] };
-  const [files, nodes, ...others] = await disarmFilesOfTables(async (name) => tables[name] ?? [], data);
+  const [files, ...others] = await disarmFilesOfTables(async (name) => tables[name] ?? [], data);
   t.strictSame(readdirSync(join(top, 'tftp/uki')), ['cn2.json']);
-  t.match(files.evidence, /set aside: uki\/cn1\.json$/);
+  t.match(files.evidence, /removed: uki\/cn1\.json$/);
+  const nodes = (await planFor(tables)).warnings.find(({ evidence }) => evidence.includes('noderes.netboot'));
   const script = ['nodeset() { echo "$@"; }', ...remedyLines(nodes.remedy).slice(1)].join('\n');
   t.equal(execFileSync('bash', ['-ec', script], { encoding: 'utf8' }), 'cn1 boot\n');
   t.strictSame(others, []);

@@ -48,8 +48,9 @@ test('backup and restore handle more boot files than fit on a command line', asy
   t.equal((await findPaths(links, {})).length, links.length);
   await packFiles(join(top, 'all.tar'), '/', links, stop);
 
-  writeFiles(top, { 'site.csv': `#key,value\n"tftpdir","${tftp}"\n` });
+  const tftpdir = tftp.slice(top.length);
+  writeFiles(top, { 'site.csv': `#key,value\n"tftpdir","${tftpdir}"\n` });
   const restore = { path: top, kept: [], shares: [], records: [] };
-  await renewBootFiles(restore, { directory: '', copied: [tftp], xcatVersion: '2.19.0' }, { stop });
+  await renewBootFiles(restore, { directory: top, copied: [tftpdir], xcatVersion: '2.19.0' }, { stop });
   for (const path of [join(tftp, 'petitboot/cn1'), links[5999]]) t.equal(readFileSync(path, 'utf8'), '#boot\n');
 });
