@@ -142,7 +142,8 @@ test("a name is unknown while the site's name server is silent", async (t) => {
 });
 
 async function resolverOf(t: Test, resolvConf: string, listener = '', isNamedIndependent = false) {
-  const ss = () => (listener ? `udp UNCONN 0 0 127.0.0.1:53 0.0.0.0:* users:(("${listener}",pid=77,fd=4))` : '');
+  const socket = listener ? `udp UNCONN 0 0 127.0.0.1:53 0.0.0.0:* users:(("${listener}",pid=77,fd=4))` : '';
+  const ss = () => `Netid State Recv-Q Send-Q Local Address:Port Peer Address:Port Process\n${socket}`;
   const files = {
     '/etc/resolv.conf': resolvConf,
     '/run/systemd/resolve/resolv.conf': `nameserver ${peer}\n`,
