@@ -34,8 +34,11 @@ export async function survey(site: Site, node: LabNode, address: string): Promis
     names: await ask(node, "grep -E 'cn[56]|switch1' /etc/hosts | sort"),
     files: await ask(node, `stat -c '%a %n' ${paths}; sha256sum ${paths}`),
     consoles: await ask(node, "grep '^console ' /etc/conserver.cf | sort"),
-    // The line about the prescript begins with the host's name.
-    nodeset: await ask(node, `set -o pipefail; nodeset cn5 osimage=${image.name} | sed 's/.*: Running/Running/'`),
+    // The line about the prescript, and each warning, begins with the host's name.
+    nodeset: await ask(
+      node,
+      `set -o pipefail; nodeset cn5 osimage=${image.name} 2>&1 | sed 's/.*: Running/Running/; s/^Warning: [^ ]*:/Warning:/'`,
+    ),
     operator: await ask(node, `runuser -u ${operator} -- env HOME=/home/${operator} nodels cn5`),
     cluster: await ask(node, `cibadmin --query --xpath '/cib/configuration//*[starts-with(@id, "licences")]'`),
   };
