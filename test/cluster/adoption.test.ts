@@ -68,6 +68,8 @@ test("a production site runs under its first host's own addresses", async (t) =>
     await site.xcat(active, 'chdef', '-t', 'node', name, ...attributes);
   }
   await site.xcat(active, 'chtab', 'node=cn1', 'nodehm.conserver=mn1');
+  // Only then does a script of iPXE have an address.
+  await site.xcat(active, 'chtab', 'node=cn32', `noderes.xcatmaster=${active.address}`);
   await liveIn(site, active, all.map(({ name }) => name).join(','));
   if (withQemu) await installQemuImage(t);
   await addOwnResources(active);
