@@ -67,7 +67,7 @@ test('afterwards, DNS and DHCP know every node', async (t) => {
 test('a node that cannot restore the names refuses makedns, and still serves the tables', async (t) => {
   const passive = site.other(await site.waitActive());
   // A directory in the place of a temporary file makes the start's write fail.
-  await passive.run(['mkdir', '/var/lib/xcatha/.hosts-before.json.xcatha-new']);
+  await passive.run(['mkdir', '-p', '/var/lib/xcatha/.hosts-before.json.xcatha-new/not-empty']);
   await site.move(passive.name);
   await t.rejects(site.xcat(passive, 'makedns', '-n'), /makedns was not run, because this host lacks/);
   t.match(await site.xcat(passive, 'nodels'), 'cn12');

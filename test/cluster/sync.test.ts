@@ -125,7 +125,7 @@ test("the passive node's file, and its writes to /install, reach the active node
   );
   t.equal(command.trim(), 'xcatha-setup sync /install');
   t.match(await shell(mn1, `${command} --yes`), { code: 2, stdout: /run\s+this\s+command\s+on\s+mn2/ });
-  const killed = `${command} --yes & until ssh -n mn1 test -s /install/new/.xcatha-new; do kill -0 $! || exit; done; kill -9 $!`;
+  const killed = `${command} --yes & until ssh -n mn1 test -s /install/new/.*.xcatha-new; do kill -0 $! || exit; done; kill -9 $!`;
   t.match(await shell(mn2, killed), { code: 0 });
   t.match(await asInGuide(t, mn2, 'xcatha-setup sync /install'), { code: 0 });
   const show = 'stat -c %a /install/new; ls -A /install/new; cksum /install/new/a.iso /install/notes';

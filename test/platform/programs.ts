@@ -29,6 +29,7 @@ const base: readonly Package[] = [
       setfacl: '--remove-all --set-file',
     },
   },
+  { checkedIn: 'libselinux 2.9', programs: { matchpathcon: '-N -m -n', selabel_lookup: '-b -k -r -t' } },
   { checkedIn: 'policycoreutils 2.9', programs: { restorecon: '' } },
   {
     checkedIn: 'coreutils 8.30',

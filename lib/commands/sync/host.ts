@@ -1,16 +1,8 @@
-import {
-  appendFileSync,
-  futimesSync,
-  lstatSync,
-  mkdirSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  statSync,
-} from 'node:fs';
-import { dirname, join } from 'node:path';
+import { appendFileSync, futimesSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Accounts, localAccounts } from '../../host/accounts';
 import { changeStamp } from '../../host/files/fingerprint';
+import { keepCopy } from '../../host/files/kept-copy';
 import { readLocalFile } from '../../host/files/local-file';
 import { onDisk } from '../../host/files/lossless-text';
 import { isBelow, parentDirs } from '../../host/files/paths';
@@ -133,7 +125,8 @@ function unsettledHere(): HostView['unsettled'] {
 
 /** Makes the changes in order, each in one step. `input` has the contents of the files. @throws Error that names the path. */
 export async function changeFiles(changes: readonly Change[], backups: string, input: Input): Promise<void> {
-  const installer = new Installer(Deadline.in(copyMs));
+  const places = changes.map(({ path }) => placeOf(path));
+  const installer = new Installer(Deadline.in(copyMs), places);
   const storage = otherStorage();
   for (const { path, state, size, modified, replaces } of changes) {
     const place = placeOf(path);
@@ -149,7 +142,7 @@ export async function changeFiles(changes: readonly Change[], backups: string, i
       const bytes = state?.kind === 'file' && !isLarge ? input.read(size) : undefined;
       if (bytes && digestOf(bytes) !== state?.content) throw new Error('its source has changed meanwhile');
       const present = await requireUnchanged();
-      if (present && present.kind !== 'directory') await keep(place, join(backups, path));
+      if (present && present.kind !== 'directory') await keepCopy(place, join(backups, path), { timeoutMs: copyMs });
       // A file of this size never moves, and a start must not wait for the lock while it arrives.
       if (isLarge) await installer.install(place, state, (file) => receive(input, file, size, modified));
       else
@@ -169,18 +162,6 @@ function receive(input: Input, file: number, size: number, modified: number): vo
   futimesSync(file, modified / 1000, modified / 1000);
 }
 
-/** The copy is on the disk before the file is replaced. @throws Failure as runOk; system errors. */
-async function keep(place: string, copy: string): Promise<void> {
-  mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
-  try {
-    await runOk('cp', ['--archive', '--no-target-directory', '--', place, copy], { timeoutMs: copyMs });
-    await runOk('sync', ['--file-system', dirname(copy)], { timeoutMs: copyMs });
-  } catch (error) {
-    rmSync(copy, { force: true });
-    throw error;
-  }
-}
-
 /** The hash in /etc/shadow. */
 export function rootPassword(): string {
   return /^root:([^:\n]*)/m.exec(readLocalFile('/etc/shadow') ?? '')?.[1] ?? '';
@@ -189,7 +170,7 @@ export function rootPassword(): string {
 /** The same password would get another salt on each host, so the hash is copied. @throws Failure as runOk. */
 export async function setRootPassword(hash: string, backups: string): Promise<void> {
   if (hash === '') throw new Error('root has no password in /etc/shadow on the host that runs sync');
-  await keep('/etc/shadow', join(backups, '/etc/shadow'));
+  await keepCopy('/etc/shadow', join(backups, '/etc/shadow'));
   await runOk('chpasswd', ['-e'], { input: `root:${hash}\n` });
 }
 
@@ -197,7 +178,7 @@ export async function setRootPassword(hash: string, backups: string): Promise<vo
 export async function decideConflicts(choice: Choice, names: readonly string[], backups: string): Promise<void> {
   const open = () => readLastRun()?.unsettled.filter(({ name }) => names.includes(name)) ?? [];
   for (const { name, savedCopy } of open())
-    if (choice === 'keep' && savedCopy) await keep(savedCopy, join(backups, `${name}.saved`));
+    if (choice === 'keep' && savedCopy) await keepCopy(savedCopy, join(backups, `${name}.saved`));
   appendFileSync(choiceFile(choice), names.map((name) => `${name}\n`).join(''));
   const failure = await settleInChild('save', Deadline.in(stepMs));
   const [left] = open();

@@ -5,6 +5,7 @@ import {
   fchmodSync,
   fchownSync,
   fsyncSync,
+  lstatSync,
   mkdirSync,
   openSync,
   realpathSync,
@@ -18,64 +19,130 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { tryCall, withPathInErrors } from '../../ocf/failure';
-import { run } from '../programs/run';
+import { runningStartOrStop } from '../stall';
 import { tryParseJson } from './json';
 import { readLocalFile } from './local-file';
-import { encodeLossless } from './lossless-text';
-import { linkTarget } from './paths';
+import { encodeLossless, onDisk } from './lossless-text';
+import { linkTarget, parentDirs } from './paths';
+
+// The one writer of files. entries.ts has what it can put in place, kept-copy.ts keeps what it replaces, and file-labels.ts sets the labels.
+
+export interface PlacingOptions {
+  /** All paths that the caller is about to write, in the same array each time. SELinux's policy is then asked about them together. */
+  readonly batch?: readonly string[] | undefined;
+  /** The entry is a kept copy of this path, and gets its label. */
+  readonly copyOf?: string;
+  /** Another name of the path's directory, through which all changes are made. */
+  readonly through?: string;
+  /** The name of the temporary entry, for a path that several processes may write at once. */
+  readonly temporaryName?: string;
+  /** An empty directory may take the place of a file or link, and the reverse. That takes two steps. */
+  readonly mayChangeKind?: boolean;
+  /** Asked at the last moment. If the answer is no, the path stays as it is. */
+  readonly isStillWanted?: () => boolean;
+}
 
 /**
- * Replaces a local file's content so that every reader sees the old text or the new one, also after a crash: a temporary
- * file beside it, fsync, rename. Owner, mode and SELinux label stay; a new file gets `mode` (Pacemaker's umask would
- * otherwise make it unreadable to users). A symbolic link stays and is followed. Throws system errors.
+ * Replaces what is at a path, so that every reader sees the old entry or the new one, also after a crash. `create` makes the new one under
+ * a temporary name beside it, and syncs it. A link at the path is replaced, not followed. With SELinux, a file that replaces a file keeps
+ * its label, and anything else gets the policy's label for the path. Throws system errors; Failure if a program does not end.
+ */
+export async function putInPlace(
+  path: string,
+  create: (temporary: string) => unknown,
+  options: PlacingOptions = {},
+): Promise<void> {
+  const temporary = join(options.through ?? dirname(path), options.temporaryName ?? basename(temporaryOf(path)));
+  removeEntry(temporary);
+  try {
+    await create(temporary);
+    await moveInPlace(temporary, path, options);
+  } finally {
+    tryCall(() => removeEntry(temporary));
+  }
+}
+
+/** The last part of putInPlace, for an entry that is already in the path's directory. */
+export async function moveInPlace(entry: string, path: string, options: PlacingOptions = {}): Promise<void> {
+  const place = join(options.through ?? dirname(path), basename(path));
+  await label(entry, path, options.copyOf ?? place, options);
+  if (options.isStillWanted?.() === false) return;
+  if (options.mayChangeKind && (entryAt(entry)?.isDirectory() || entryAt(place)?.isDirectory())) removeEntry(place);
+  renameSync(entry, onDisk(place));
+  syncDirectory(dirname(place));
+}
+
+async function label(entry: string, path: string, model: string, { batch, copyOf }: PlacingOptions): Promise<void> {
+  if (!hasSelinux()) return;
+  const { copyLabel, labelAs } = await import('./file-labels.js');
+  try {
+    // A name that is not UTF-8 cannot be passed to a program.
+    if (entryAt(entry)?.isFile() && entryAt(model)?.isFile() && model.isWellFormed()) await copyLabel(model, entry);
+    else if (copyOf === undefined) await labelAs(path, entry, batch);
+  } catch (error) {
+    // No label is worth the fencing that follows a failed stop.
+    if (runningStartOrStop()?.name !== 'stop') throw error;
+  }
+}
+
+function hasSelinux(): boolean {
+  return existsSync('/sys/fs/selinux/enforce');
+}
+
+function entryAt(path: string): Stats | undefined {
+  return lstatSync(onDisk(path), { throwIfNoEntry: false });
+}
+
+/**
+ * Replaces a file's content. Owner and mode stay; a new file gets `mode` (Pacemaker's umask would otherwise make it unreadable to users).
+ * A symbolic link stays and is followed. Throws as putInPlace.
  */
 export async function replaceFile(path: string, text: string | Uint8Array, mode = 0o644): Promise<void> {
   const target = resolveLinks(path);
   const old = statSync(target, { throwIfNoEntry: false });
-  const temporary = temporaryOf(target);
-  rmSync(temporary, { force: true });
-  try {
-    writeDurably(temporary, text, old?.mode ?? mode, old);
-    if (old && existsSync('/sys/fs/selinux/enforce')) {
-      await run('chcon', [`--reference=${target}`, temporary], { timeoutMs: 2000 });
-    }
-    renameSync(temporary, target);
-  } catch (error) {
-    rmSync(temporary, { force: true });
-    throw error;
-  }
-  syncDirectory(dirname(target));
+  await putInPlace(target, (temporary) => writeDurably(temporary, text, old?.mode ?? mode, old));
 }
 
 /** Like replaceFile, but first creates the directories above the file. */
 export async function installFile(path: string, text: string, mode?: number): Promise<void> {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+  await createParents(path, 0o755);
   await replaceFile(path, text, mode);
 }
 
-/** Replaces a link with a file, or a file with a link, in one step. Throws system errors. */
-export function swapFileOrLink(path: string, entry: { readonly text: Uint8Array } | { readonly target: string }): void {
-  const temporary = temporaryOf(path);
-  rmSync(temporary, { force: true });
-  try {
-    if ('target' in entry) symlinkSync(entry.target, temporary);
-    else writeDurably(temporary, entry.text, 0o644);
-    renameSync(temporary, path);
-  } catch (error) {
-    rmSync(temporary, { force: true });
-    throw error;
+/** Replaces a file or link with a symbolic link. Throws as putInPlace. */
+export async function replaceWithLink(path: string, target: string): Promise<void> {
+  await putInPlace(path, (temporary) => symlinkSync(target, temporary));
+}
+
+/** Creates those of the directories above a path that are missing. Throws as putInPlace. */
+export async function createParents(path: string, mode: number, batch?: readonly string[]): Promise<void> {
+  const toLabel = hasSelinux() ? parentDirs(path).filter((directory) => !entryAt(directory)) : [];
+  for (const directory of toLabel) {
+    // Other processes may be creating the same directory, and may already use it.
+    const options = { batch, temporaryName: `.${process.pid}.xcatha-new`, isStillWanted: () => !entryAt(directory) };
+    await putInPlace(directory, (temporary) => mkdirSync(temporary, { mode }), options).catch((error: unknown) => {
+      if (!entryAt(directory)) throw error;
+    });
   }
-  syncDirectory(dirname(path));
+  mkdirSync(dirname(path), { recursive: true, mode });
 }
 
-/** The name is fixed, so that a killed run leaves at most one temporary file, which the next run removes. */
-function temporaryOf(target: string): string {
-  return join(dirname(target), `.${basename(target)}.xcatha-new`);
+/** The name is fixed, so that a killed run leaves at most one temporary entry, which the next run removes. */
+export function temporaryOf(path: string): string {
+  const name = `.${basename(path)}.xcatha-new`;
+  return join(dirname(path), name.isWellFormed() && Buffer.byteLength(name) <= 255 ? name : '.xcatha-new');
 }
 
-/** Removes the temporary file of an interrupted replaceFile or swapFileOrLink. Throws system errors. */
+/** Removes a file, a link or an empty directory, if it exists. Throws system errors. */
+export function removeEntry(path: string): void {
+  const stats = entryAt(path);
+  if (stats?.isDirectory()) rmdirSync(onDisk(path));
+  else if (stats) rmSync(onDisk(path), { force: true });
+}
+
+/** Removes what an interrupted write of the path has left. Throws system errors. */
 export function removeTemporaryFile(path: string): void {
-  for (const file of new Set([resolveLinks(path), path])) rmSync(temporaryOf(file), { force: true });
+  for (const file of new Set([resolveLinks(path), path])) removeEntry(temporaryOf(file));
 }
 
 /** Removes a file, and the temporary file of an interrupted replaceFile. Throws system errors. */

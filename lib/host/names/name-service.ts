@@ -135,7 +135,7 @@ export async function applySetting(edit: NameSetting, others: readonly NameSetti
 /** Applies exactly these edits to a file and undoes all others. A file that we created is deleted with its last edit. */
 async function applyOnly(settings: readonly NameSetting[], path: string): Promise<void> {
   const edits = settings.filter(({ where, keeper }) => where === path && keeper === undefined);
-  if (path === resolvFile) (edits.length > 0 ? replaceResolvedLink : restoreResolvedLink)();
+  if (path === resolvFile) await (edits.length > 0 ? replaceResolvedLink : restoreResolvedLink)();
   await editLatin1(path, (text) => {
     const earlier = linesInBlock(text ?? '', owner);
     return edits.reduce((made, edit) => edit.edited(made, earlier), revertBlock(text, owner));

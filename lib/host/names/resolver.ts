@@ -2,7 +2,7 @@ import { readlinkSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
-import { swapFileOrLink } from '../files/atomic-file';
+import { putInPlace, replaceWithLink, writeDurably } from '../files/atomic-file';
 import { readTextFile, textLines } from '../files/text-file';
 import { runToEnd } from '../programs/run';
 import { linesInBlock, prependBlock, readLatin1 } from './text-block';
@@ -56,18 +56,18 @@ const linkOwner = 'link';
 const linkNote = '# this file is a copy, and will again be a link to ';
 
 /** Does nothing unless /etc/resolv.conf is a link to systemd-resolved's file. Throws system errors. */
-export function replaceResolvedLink(): void {
+export async function replaceResolvedLink(): Promise<void> {
   if (resolvConfManager() !== resolvedUnit) return;
   // The file is missing until resolved has started. Its comments would be wrong in the copy.
   const settings = (readLatin1(resolvFile) ?? 'nameserver 127.0.0.53\n').replace(/^(#.*)?\n/gm, '');
   const text = prependBlock(settings, linkOwner, [linkNote + readlinkSync(resolvFile)]);
-  swapFileOrLink(resolvFile, { text: Buffer.from(text, 'latin1') });
+  await putInPlace(resolvFile, (temporary) => writeDurably(temporary, Buffer.from(text, 'latin1'), 0o644));
 }
 
 /** Undoes replaceResolvedLink. Throws system errors. */
-export function restoreResolvedLink(): void {
+export async function restoreResolvedLink(): Promise<void> {
   const target = replacedLink();
-  if (target !== undefined) swapFileOrLink(resolvFile, { target });
+  if (target !== undefined) await replaceWithLink(resolvFile, target);
 }
 
 function replacedLink(): string | undefined {

@@ -25,7 +25,7 @@ export class Arrival {
     if (paths.length === 0) return;
     const { index } = this.store;
     await this.recordUntested(paths.filter(isInXcat), files);
-    const installer = new Installer(this.request.deadline);
+    const installer = new Installer(this.request.deadline, paths);
     const stateOf = (path: string) => index.files[path]?.state;
     for (const path of inOrderOfInstalling(paths, stateOf).filter((one) => !this.errors.has(one))) {
       const state = stateOf(path);
@@ -51,7 +51,7 @@ export class Arrival {
     const arrived = Object.keys(untested).filter((path) =>
       [agreed[path], this.store.index.files[path]?.version].includes(versionOf(files.state(path))),
     );
-    const installer = new Installer(this.request.deadline);
+    const installer = new Installer(this.request.deadline, arrived);
     const versions = new Map<string, string>();
     for (const path of inOrderOfInstalling(arrived, (one) => untested[one]?.state)) {
       const { state, copy = '' } = untested[path] ?? {};
@@ -69,7 +69,7 @@ export class Arrival {
     if (paths.length === 0) return;
     try {
       for (const path of paths) {
-        this.keep(path, files);
+        await this.keep(path, files);
         this.record.untested[path] ??= { state: files.state(path), copy: this.replaced.copyOf(path) };
       }
       await writeHostRecord(this.record);
@@ -86,7 +86,7 @@ export class Arrival {
     installer: Installer,
     source: string,
   ): Promise<void> {
-    const kept = this.keep(path, files) ? `; the former file is kept as ${this.replaced.copyOf(path)}` : '';
+    const kept = (await this.keep(path, files)) ? `; the former file is kept as ${this.replaced.copyOf(path)}` : '';
     if (state) await installer.install(path, state, bytes);
     else await installer.remove(path);
     const change = files.state(path) ? `replaced by ${source}` : 'installed';
@@ -94,10 +94,10 @@ export class Arrival {
   }
 
   /** Returns whether there was anything to keep. Throws system errors. */
-  private keep(path: string, files: LocalFiles): boolean {
+  private async keep(path: string, files: LocalFiles): Promise<boolean> {
     const own = files.state(path);
     if (!own || own.kind === 'directory') return false;
-    this.replaced.keep(path, own.kind === 'link' ? own.content : files.flushedBytes(path));
+    await this.replaced.keep(path, own.kind === 'link' ? own.content : files.flushedBytes(path));
     return true;
   }
 

@@ -1,7 +1,8 @@
-import { lstatSync, mkdirSync, readdirSync, rmdirSync, rmSync, symlinkSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { writeDurably, writeJsonFile } from '../../host/files/atomic-file';
+import { lstatSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { writeJsonFile } from '../../host/files/atomic-file';
 import { anyObject, anyText, ifValid, tryParseJson } from '../../host/files/json';
+import { keepContent } from '../../host/files/kept-copy';
 import { listPaths, readLocalFile } from '../../host/files/local-file';
 import { entryExists, isBelow, parentDirs } from '../../host/files/paths';
 import { tryCall } from '../../ocf/failure';
@@ -52,14 +53,9 @@ export class ReplacedFiles {
     return join(this.directory, Buffer.from(path).toString());
   }
 
-  /** `content` is the bytes of a file, or the target of a link. Throws system errors. */
-  keep(path: string, content: Buffer | string): void {
-    const copy = this.copyOf(path);
-    mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
-    if (lstatSync(copy, { throwIfNoEntry: false })) return;
-    const stats = tryCall(() => lstatSync(path));
-    if (typeof content === 'string') symlinkSync(content, copy);
-    else writeDurably(copy, content, (stats?.mode ?? 0o600) & 0o777, stats);
+  /** The first copy of a path stays. Takes and throws as keepContent. */
+  async keep(path: string, content: Buffer | string): Promise<void> {
+    if (!entryExists(this.copyOf(path))) await keepContent(path, this.copyOf(path), content);
   }
 
   /** For a file that was not replaced after all. The copies of each retry would push all others out. Never throws. */

@@ -88,8 +88,8 @@ class Run {
         isContinuing: this.lastRun?.areAccountsSettled === true,
         keepOwn: this.choices.keep,
         isIgnored: exclusions.isIgnored,
-        keep(path) {
-          replaced.keep(path, Buffer.from(readLocalFile(path, 'latin1') ?? '', 'latin1'));
+        async keep(path) {
+          await replaced.keep(path, Buffer.from(readLocalFile(path, 'latin1') ?? '', 'latin1'));
           log.info(`the former ${path} is kept as ${replaced.copyOf(path)}`);
         },
         log: log.info,

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { installFile, removeFile, swapFileOrLink } from '../../host/files/atomic-file';
+import { installFile, removeFile, replaceWithLink } from '../../host/files/atomic-file';
 import { anyText } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { linkTarget } from '../../host/files/paths';
@@ -129,7 +129,7 @@ export async function updateGuard(path: string | undefined, deadline: Deadline):
   const name = nameAtBoot(path);
   if (!areFilesCurrent(name)) {
     if (blockDevice(name)?.numbers !== blockDevice(guardLink)?.numbers) await removeGuard(deadline);
-    swapFileOrLink(guardLink, { target: name });
+    await replaceWithLink(guardLink, name);
     await installFile(udevRuleFile, udevRule(name));
   }
   await guardDisk(deadline);

@@ -1,9 +1,11 @@
-import { lstatSync, readdirSync, readlinkSync, renameSync, rmSync, type Stats, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { ensureDirSync, removeSync } from 'fs-extra';
+import { lstatSync, readdirSync, readlinkSync, rmSync, type Stats, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { removeSync } from 'fs-extra';
 import { flushStorage, removeEmptyParents } from '../../../changes/transfer/file-operations';
 import { sha256, tarTimeoutMs } from '../../../host/files/archive';
+import { putInPlace, temporaryOf } from '../../../host/files/atomic-file';
 import { findPaths } from '../../../host/files/find';
+import { keepCopy, putBack } from '../../../host/files/kept-copy';
 import { leadsIntoAny } from '../../../host/files/path-lookup';
 import { entryExists, isBelow } from '../../../host/files/paths';
 import { run, runOk } from '../../../host/programs/run';
@@ -76,16 +78,26 @@ export async function installFiles(
   copies: string,
   stop: AbortSignal,
 ): Promise<void> {
-  for (const path of replaced) {
-    ensureDirSync(dirname(copies + path), 0o700);
-    await copy(path, copies + path, '--archive', stop);
-  }
-  if (replaced.length > 0) await flushStorage(copies);
-  // The SELinux label is not copied, since it depends on the new location.
+  const limits = { timeoutMs: tarTimeoutMs, stop };
+  for (const path of replaced) await keepCopy(path, copies + path, limits);
+  const batch = [...created, ...replaced].flatMap((path) => stagedPaths(staging, path));
+  // A label from the staging directory would be wrong at the new location.
+  const flags = [
+    '--recursive',
+    '--no-dereference',
+    '--no-target-directory',
+    '--preserve=mode,ownership,timestamps,links',
+  ];
   for (const path of [...created, ...replaced])
-    await copy(staging + path, path, '--preserve=mode,ownership,timestamps,links', stop);
+    await putInPlace(path, (temporary) => runOk('cp', [...flags, staging + path, temporary], limits), { batch });
   const fileSystems = new Map([...created, ...replaced].map((path) => [lstatSync(path).dev, dirname(path)]));
   for (const directory of fileSystems.values()) await flushStorage(directory);
+}
+
+function stagedPaths(staging: string, path: string): string[] {
+  const isDirectory = lstatSync(staging + path, { throwIfNoEntry: false })?.isDirectory();
+  const names = isDirectory ? readdirSync(staging + path) : [];
+  return [path, ...names.flatMap((name) => stagedPaths(staging, join(path, name)))];
 }
 
 /**
@@ -99,33 +111,20 @@ export async function rollBackFiles(
 ): Promise<string[]> {
   const modified: string[] = [];
   const isModified = async (path: string) => {
-    removeSync(temporaryName(path));
+    removeSync(temporaryOf(path));
     const hasNewerFiles = (await findPaths([path], { tests: ['-newermt', since] })).length > 0;
     if (hasNewerFiles) modified.push(path);
     return hasNewerFiles;
   };
   for (const path of created) if (!(await isModified(path))) removeSync(path);
   for (const path of replaced) {
-    rmSync(temporaryName(copies + path), { force: true });
+    rmSync(temporaryOf(copies + path), { force: true });
     if (entryExists(copies + path) && !(await isModified(path))) {
-      await copy(copies + path, path, '--archive');
-      await flushStorage(dirname(path));
+      await putBack(copies + path, path, { timeoutMs: tarTimeoutMs });
       rmSync(copies + path);
     }
     await removeEmptyParents(path, copies);
   }
   await run('rmdir', [copies]);
   return modified;
-}
-
-function temporaryName(path: string): string {
-  return join(dirname(path), `.${basename(path).slice(0, 60)}.xcatha-new`);
-}
-
-async function copy(from: string, to: string, preserve: string, stop?: AbortSignal): Promise<void> {
-  const temporary = temporaryName(to);
-  removeSync(temporary);
-  const flags = ['--recursive', '--no-dereference', '--no-target-directory', preserve];
-  await runOk('cp', [...flags, from, temporary], { timeoutMs: tarTimeoutMs, stop });
-  renameSync(temporary, to);
 }

@@ -107,7 +107,7 @@ export interface WriteOptions {
   readonly root: string;
   readonly deadline: Deadline;
   /** Called with each file before it is replaced. */
-  readonly keep: (path: string) => void;
+  readonly keep: (path: string) => Promise<void>;
 }
 
 /** Replaces the files that differ. Returns false, and changes nothing, if another program has changed them since `old` was read. */
@@ -120,7 +120,7 @@ export async function writeAccountFiles(
   const write = async () => {
     if (differingFiles(old, readOnce(root)).length > 0) return false;
     const names = differingFiles(old, merged);
-    for (const name of names) keep(`${root}/etc/${name}`);
+    for (const name of names) await keep(`${root}/etc/${name}`);
     for (const name of names) await replaceFile(`${root}/etc/${name}`, Buffer.from(merged[name] ?? '', 'latin1'));
     return true;
   };

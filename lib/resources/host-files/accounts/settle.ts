@@ -31,7 +31,7 @@ export interface AccountsRequest extends MergeRules {
   /** Undefined on a new host. */
   readonly agreed: AgreedAccounts | undefined;
   /** Called with each file before it is replaced. */
-  readonly keep: (path: string) => void;
+  readonly keep: (path: string) => Promise<void>;
   readonly log: (line: string) => void;
   readonly deadline: Deadline;
   /** A prefix for /etc. */
