@@ -277,7 +277,7 @@ build/root.stamp: $(PROGRAM) $(NOTICES) $(DOCUMENTS) $(wildcard crm-templates/* 
 	$(MAKE) --no-print-directory install DESTDIR=build/root
 	@touch $@
 
-lab-up: build/js/.stamp trees ## bring up a cluster of two nodes (LAB=name, PROFILE=debian12|debian13|el8|rhel9|el9|ubuntu24, LAB_XCAT=directory, KERNEL=1)
+lab-up: build/js/.stamp trees ## bring up a cluster of two nodes (LAB=name, PROFILE=debian12|debian13|el8|rhel9|el9|ubuntu24, LAB_XCAT=directory, KERNEL=1, LAB_SELINUX=directory)
 	$(LAB_CLI) up --profile $(PROFILE) $(if $(KERNEL),--kernel)
 
 lab-shell: build/js/.stamp ## open a shell in a node of the lab (NODE=mn1)

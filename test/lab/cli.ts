@@ -2,7 +2,7 @@ import { Command, CommanderError, Option } from 'commander';
 import { type Change, type LabCommands, labCommands } from './commands';
 import type { KernelOptions } from './plan';
 import { isProfile, profiles } from './profiles';
-import { builtTrees } from './trees';
+import { builtTrees, selinuxTree } from './trees';
 
 const examples = `
 Examples:
@@ -122,8 +122,10 @@ function forGuests(flags: string, description: string): Option {
   return new Option(flags, `${description} (implies --kernel)`).implies({ kernel: true });
 }
 
-function kernelOptions({ others, dataDisk, sbd }: UpOptions): KernelOptions {
+function kernelOptions({ profile, others, dataDisk, sbd }: UpOptions): KernelOptions {
+  const selinux = profile === 'rhel9' && selinuxTree();
   return {
+    ...(selinux && { selinux }),
     ...(others && { others: others.split(',') }),
     ...(dataDisk && { dataDiskMb: Number(dataDisk) }),
     ...(sbd && { sbd }),

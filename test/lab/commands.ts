@@ -1,5 +1,3 @@
-import { join } from 'node:path';
-import { run } from './host';
 import { Lab } from './lab';
 import type { LabNode } from './node';
 import type { LabOptions } from './plan';
@@ -31,7 +29,7 @@ export const labCommands: LabCommands = {
       process.stderr.write(`${seconds.padStart(6)} s  ${line}\n`);
     };
     const { kernel, secondNetwork, ...plain } = options;
-    const disksName = ['xcat', ...(options.nodes ?? [])].join('-');
+    const disksName = ['xcat', options.profile, ...(options.nodes ?? [])].join('-');
     // Configuring xCAT takes guests minutes and containers seconds.
     const disks = kernel && options.xcatTree && (await sharedDisks(disksName, { ...plain, cluster: false, log }));
     const lab = await Lab.up({ ...options, ...(disks && { disks }), keep: true, log });
@@ -78,12 +76,7 @@ export const labCommands: LabCommands = {
   },
 
   async install(name, tree) {
-    const lab = Lab.attach(name);
-    await run('tar', ['-c', '-f', join(lab.sharedDirectory, 'install.tar'), '-C', tree, 'usr']);
-    // tar replaces a file instead of overwriting it, so programs that run are no obstacle.
-    const script = 'tar -x --keep-directory-symlink -f "$1/install.tar" -C / && sync -f / && systemctl daemon-reload';
-    const install = (node: LabNode) => node.run(['sh', '-c', script, 'sh', lab.hasGuests ? '/host' : '/shared']);
-    await Promise.all(lab.nodes.filter((node) => node.hasPower()).map(install));
+    await Lab.attach(name).install(tree);
     return 0;
   },
 

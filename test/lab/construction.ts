@@ -112,7 +112,7 @@ async function makeLayers(plan: Plan, directory: string): Promise<string[]> {
 
 /** A guest's root is first put together like a container's, and then copied onto its disk. */
 async function makeGuests(layers: readonly string[], plan: Plan): Promise<void> {
-  const image = await ensureGuestImage(plan);
+  const image = await ensureGuestImage(plan, plan.kernel?.selinux);
   await makeClock(plan.name);
   const [trees, system] = [layers.slice(0, -1), [...(await guestTreeLayer(plan)), image.layer, ...layers.slice(-1)]];
   await allOf(machineNames(plan), async (name) => {

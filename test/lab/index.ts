@@ -42,6 +42,7 @@
  * - xCAT is configured on each node (xcatconfig -i) when xcatTree is given and the node has no /etc/xcat/site.sqlite: under the node's
  *   own address, unless xcatAddress says otherwise. Each such node has its own ssh host keys.
  * - With kernel, the nodes are guests: their /shared is local, lab.sharedDirectory is /host, and a power cut loses the page cache.
+ * - Guests enforce AppArmor's profiles or, with kernel.selinux, that policy. Commands then run in unconfined_t, as after a login.
  * - el8 is debian12, on which xcatha may run only what test/platform lists. End a test on it with `unlistedUses`.
  * - rhel9 looks like Rocky Linux 9.5: units, paths, accounts; no crmsh. Its binaries, and dpkg, are Debian 12's.
  * - el9 and ubuntu24 configure their interfaces themselves, and have a name server outside on each network (name-servers.ts).
@@ -61,5 +62,5 @@ export type { KernelOptions, LabOptions } from './plan';
 export { checkedPrograms, unlistedUses } from './profile-el8';
 export type { ProfileName } from './profiles';
 export { sharedDisks } from './shared-disks';
-export { builtTrees } from './trees';
+export { builtTrees, selinuxTree } from './trees';
 export { databasePassword, moveToDatabaseServer, type ServerEngine } from './xcat-database';

@@ -1,6 +1,9 @@
 import { renameSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Cluster, clusterOf } from './cluster';
 import { labNodes, makeCluster, makeNodes, outsideNode, reinstallNode } from './construction';
+import { restoreLabels } from './guest/selinux';
+import { run } from './host';
 import {
   checkName,
   type InstanceRecord,
@@ -114,6 +117,25 @@ export class Lab {
   /** Installs a node that is off again, under the same name and address. */
   async reinstall(node: LabNode, software: Pick<LabOptions, 'profile' | 'xcatTree' | 'xcathaTree'>): Promise<void> {
     await reinstallNode(node, planOf({ ...readRecord(this.name), ...software }, new AbortController().signal));
+  }
+
+  /** Puts another build of xcatha into the nodes that have power. Under SELinux, its files get the labels that rpm would give them. */
+  async install(xcathaTree: string): Promise<void> {
+    await run('tar', ['-c', '-f', join(this.sharedDirectory, 'install.tar'), '-C', xcathaTree, 'usr']);
+    const archive = `${this.hasGuests ? '/host' : '/shared'}/install.tar`;
+    const install = async (node: LabNode) => {
+      // tar replaces a file instead of overwriting it, so programs that run are no obstacle.
+      const unpacked = await node.run(['tar', '-xv', '--keep-directory-symlink', '-f', archive, '-C', '/']);
+      await restoreLabels(
+        node,
+        unpacked
+          .split('\n')
+          .filter((path) => /[^/]$/.test(path))
+          .map((path) => `/${path}`),
+      );
+      await node.run(['sh', '-c', 'sync -f / && systemctl daemon-reload']);
+    };
+    await Promise.all(this.nodes.filter((node) => node.hasPower()).map(install));
   }
 
   /** Each time that a node was fenced, as the fencing device itself knows it. */

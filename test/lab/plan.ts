@@ -9,6 +9,8 @@ export interface KernelOptions {
   readonly dataDiskMb?: number;
   /** Whether sbd runs, with a disk and softdog. The cluster gets no fencing device for it. */
   readonly sbd?: boolean;
+  /** A tree with an SELinux policy (guest/selinux.ts), which the guests enforce instead of AppArmor's. For the profile rhel9. */
+  readonly selinux?: string;
 }
 
 /** The options of a lab. */
@@ -21,7 +23,7 @@ export interface LabOptions {
   readonly profile?: ProfileName;
   /** Cached changes to the profile's image, such as another version of a database server. The first is on top. */
   readonly layers?: readonly string[];
-  /** Makes the nodes User-Mode Linux guests with kernels of their own, instead of containers. For debian12 only. */
+  /** Makes the nodes User-Mode Linux guests with kernels of their own, instead of containers. For debian12, or rhel9 with SELinux. */
   readonly kernel?: KernelOptions;
   /** A file tree with an xCAT, laid over each node's root; the nodes then have it configured. */
   readonly xcatTree?: string;
@@ -72,13 +74,15 @@ export interface Plan {
 
 /** Applies the defaults. */
 export function planOf(options: LabOptions, signal: AbortSignal): Plan {
-  if (options.kernel && (options.profile ?? 'debian12') !== 'debian12') throw new Error('guests run debian12 only');
+  const { kernel, profile = 'debian12' } = options;
+  if (kernel && profile !== (kernel.selinux ? 'rhel9' : 'debian12'))
+    throw new Error('guests run debian12, or rhel9 with the policy that LAB_SELINUX names');
   return {
     name: options.name,
     nodes: options.nodes ?? ['mn1', 'mn2'],
-    profile: options.profile ?? 'debian12',
+    profile,
     layers: options.layers ?? [],
-    kernel: options.kernel,
+    kernel,
     xcatTree: options.xcatTree,
     xcatAddress: options.xcatAddress ?? 'own',
     xcathaTree: options.xcathaTree,

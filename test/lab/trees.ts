@@ -19,6 +19,11 @@ export function builtTrees(environment: NodeJS.ProcessEnv = process.env): Trees 
   return { ...(xcatTree && { xcatTree }), ...(xcathaTree && { xcathaTree }) };
 }
 
+/** The tree with an SELinux policy for guests that LAB_SELINUX names. */
+export function selinuxTree(): string | undefined {
+  return process.env.LAB_SELINUX ? resolve(process.env.LAB_SELINUX) : undefined;
+}
+
 function ifThere(path: string): string | undefined {
   return existsSync(path) ? path : undefined;
 }

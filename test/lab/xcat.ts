@@ -1,3 +1,4 @@
+import { restoreLabels } from './guest/selinux';
 import { network } from './network';
 import type { LabNode } from './node';
 
@@ -25,6 +26,7 @@ export async function installXcat(node: LabNode, address: XcatAddress, signal?: 
   const configure = () =>
     node.run(['xcatconfig', '-i'], { env: xcatEnvironment, timeoutMs: 600_000, ...(signal && { signal }) });
   await (address === 'own' ? configure() : withVirtualAddress(node, configure));
+  await restoreLabels(node, ['/etc', '/install', '/root', '/tftpboot']);
   if (await has('/etc/apache2/conf-available/xcat.conf.apach24')) await enableApacheConf(node);
   // A container has no NFS: a site that exports nothing. A server that cannot run would be degraded for ever.
   if (await has('/run/host/container-manager')) await node.run(['truncate', '--size=0', '/etc/exports']);

@@ -20,6 +20,7 @@ import type { Plan } from '../plan';
 import { words } from '../profile-debian';
 import type { Guest } from './hardware';
 import type { GuestImage } from './image';
+import { hostfsContext, labelRoot } from './selinux';
 
 /** Units that guests do not need. Each one slows down every boot. */
 const masked = words(`
@@ -53,6 +54,7 @@ export async function makeGuestDisks(guest: Guest, tree: string, image: GuestIma
     const flags = ['--archive', '--numeric-ids', '--delete', '--sparse', ...kept];
     await run('nsenter', [inNamespace, 'rsync', ...flags, `${tree}/`, mountPoint(guest)]);
     await configure(guest, root, plan);
+    if (guest.security === 'selinux') await labelRoot(mountPoint(guest), inNamespace);
   });
 }
 
@@ -92,8 +94,12 @@ async function configure(guest: Guest, root: string, plan: Plan): Promise<void> 
   const systemctl = (...args: string[]) => run('chroot', [root, 'systemctl', '--quiet', ...args]);
   await run('cp', ['--recursive', '--', `${labFile('guest')}/.`, root]);
   writeFileSync(join(root, 'etc/hosts'), hostsText(machineNames(plan)));
-  if (plan.xcatTree && plan.nodes.includes(guest.name)) writeFileSync(join(root, 'etc/exports'), xcatExports.join(''));
+  const hasNfs = existsSync(join(root, 'usr/sbin/exportfs'));
+  if (hasNfs && plan.xcatTree && plan.nodes.includes(guest.name))
+    writeFileSync(join(root, 'etc/exports'), xcatExports.join(''));
   if (plan.kernel?.dataDiskMb === undefined) remove('usr/lib/modules-load.d/drbd.conf');
+  // pcs takes a guest so long that the set-up times out. Without a cluster shell, it uses cibadmin.
+  if (plan.profile === 'rhel9') remove('usr/sbin/pcs');
   for (const path of maskedInContainers) remove(join('etc/systemd', path));
   removeSpareInitScripts(root);
   for (const path of ['host', 'shared']) mkdirSync(join(root, path), { recursive: true, mode: 0o755 });
@@ -105,9 +111,9 @@ async function configure(guest: Guest, root: string, plan: Plan): Promise<void> 
   writeFileSync(join(root, 'etc/lab-power-switch'), `${guest.control.host}\n`);
   writeNetworkUnit(root, 'lab-network', [
     ['ip', '-batch', '/etc/lab-network'],
-    ['mount', '-t', 'hostfs', 'host', '/host'],
+    ['mount', '-t', 'hostfs', ...(guest.security === 'selinux' ? ['-o', hostfsContext] : []), 'host', '/host'],
   ]);
-  await systemctl('enable', 'lab-exec', 'rpcbind', 'nfs-client.target');
+  await systemctl('enable', 'lab-exec', ...(hasNfs ? ['rpcbind', 'nfs-client.target'] : []));
   // Once enabled, sbd is required by corosync and Pacemaker.
   await systemctl('disable', 'sbd');
   await systemctl('mask', ...masked);

@@ -81,13 +81,13 @@ function start(guest: Guest, consoleLog: string): void {
   closeSync(console);
 }
 
-function kernelArguments({ lab, cards, files }: Guest): string[] {
+function kernelArguments({ lab, security, cards, files }: Guest): string[] {
   return [
     ...['mem=1536M', 'uml_dir=.', 'umid=uml', 'con=null', 'con0=null,fd:1', `hostfs=${sharedDirectory(lab)}`],
     // With "c", several guests may open the file.
     ...[`ubd0=${files.root}`, `ubd2c=${files.common}`, `ubd3c=${files.sbd}`],
     ...(existsSync(files.data) ? [`ubd1=${files.data}`] : []),
     ...cards.map(({ tap, mac }, number) => `eth${number}=tuntap,${tap},${mac}`),
-    ...['root=/dev/ubda', 'rw', 'security=apparmor', 'net.ifnames=0', 'systemd.show_status=0'],
+    ...['root=/dev/ubda', 'rw', `security=${security}`, 'net.ifnames=0', 'systemd.show_status=0'],
   ];
 }

@@ -37,6 +37,8 @@ export interface Guest {
   readonly lab: string;
   readonly index: number;
   readonly directory: string;
+  /** The security module of its kernel. */
+  readonly security: 'apparmor' | 'selinux';
   readonly cards: readonly Card[];
   /** The two ends of the link that carries commands and fencing requests. It is in no bridge, and has no cable to pull. */
   readonly control: { readonly host: string; readonly guest: string };
@@ -69,7 +71,8 @@ export function guestOf(lab: InstanceRecord, name: string): Guest {
     sbd: join(instanceDirectory(lab.name), 'sbd.img'),
   };
   const id = `${lab.name}-${name}`;
-  return { id, group: `xcatha-lab.${id}`, name, lab: lab.name, index, directory, cards, control, files };
+  const security = lab.kernel?.selinux ? 'selinux' : 'apparmor';
+  return { id, group: `xcatha-lab.${id}`, name, lab: lab.name, index, directory, security, cards, control, files };
 }
 
 /** Makes the switch's ends of a guest's cards. They last as long as the switch. */

@@ -10,7 +10,7 @@ import { makeCredentials } from './credentials';
 import { fillFirstTables, type InstallationFacts, migrateTables } from './first-tables';
 import { makeHostKeys, makeRootKey } from './ssh-keys';
 
-const APACHE_CONFIGURATION = '/etc/apache2/conf-enabled';
+const APACHE_DIRECTORIES = ['/etc/apache2/conf-enabled', '/etc/httpd/conf.d'];
 /** The postscript that runs the others, and those that a new postscripts table names. */
 const POSTSCRIPTS = ['xcatdsklspost', 'syslog', 'remoteshell', 'syncfiles', 'otherpkgs', 'servicenode'];
 
@@ -98,7 +98,8 @@ async function makeFiles(): Promise<void> {
   }
   for (const script of POSTSCRIPTS.map((name) => `/install/postscripts/${name}`))
     if (!existsSync(script)) writeFileSync(script, '#!/bin/sh\n', { mode: 0o755 });
-  if (existsSync(APACHE_CONFIGURATION)) writeFileSync(`${APACHE_CONFIGURATION}/xcat.conf`, servedDirectories());
+  for (const directory of APACHE_DIRECTORIES.filter((path) => existsSync(path)))
+    writeFileSync(`${directory}/xcat.conf`, servedDirectories());
   await makeHostKeys();
   await makeRootKey();
   addExports();
