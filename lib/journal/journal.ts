@@ -1,6 +1,6 @@
-import { mkdirSync, rmdirSync } from 'node:fs';
+import { rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { removeFile, replaceFile } from '../host/files/atomic-file';
+import { installFile, removeFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
 import { tryCall } from '../ocf/failure';
 import type { SetupOptions } from '../options';
@@ -229,8 +229,7 @@ export class Journal {
     // Later runs take their options from a complete one, but not its special purpose.
     const { restore: _source, retire: _retired, former: _former, ...options } = given.options;
     const text = given.state === 'complete' ? { ...given, options } : given;
-    mkdirSync(dirname(this.path), { recursive: true, mode: 0o755 });
-    await replaceFile(this.path, `${JSON.stringify(text, null, 2)}\n`, 0o600);
+    await installFile(this.path, `${JSON.stringify(text, null, 2)}\n`, 0o600);
     this.text = text;
   }
 

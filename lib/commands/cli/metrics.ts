@@ -1,5 +1,6 @@
-import { lstatSync, renameSync, rmSync } from 'node:fs';
-import { writeDurably } from '../../host/files/atomic-file';
+import { lstatSync } from 'node:fs';
+import { basename } from 'node:path';
+import { putInPlace, writeDurably } from '../../host/files/atomic-file';
 import { release } from '../../release';
 import { type StatusReport, statusCode } from '../check/status/report';
 
@@ -110,15 +111,10 @@ function sampleLine(name: string, [value, labels = {}]: Sample): string[] {
 
 /**
  * Replaces a file atomically, and makes it world-readable. Follows no symbolic link, because the textfile collector's directory may belong
- * to another user. The collector ignores the temporary file, whose name does not end in .prom. Throws system errors.
+ * to another user. The collector ignores the temporary file, whose name does not end in .prom. Throws as putInPlace.
  */
-export function writeMetricsFile(path: string, text: string): void {
+export async function writeMetricsFile(path: string, text: string): Promise<void> {
   if (lstatSync(path, { throwIfNoEntry: false })?.isFile() === false) throw new Error(`${path} is not a regular file`);
-  const temporary = `${path}.${process.pid}`;
-  try {
-    writeDurably(temporary, text, 0o644);
-    renameSync(temporary, path);
-  } finally {
-    rmSync(temporary, { force: true });
-  }
+  const temporaryName = `${basename(path)}.${process.pid}`;
+  await putInPlace(path, (temporary) => writeDurably(temporary, text, 0o644), { temporaryName });
 }

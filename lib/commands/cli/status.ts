@@ -50,7 +50,7 @@ export function addStatusCommand(program: Command): void {
     const terminal = { ...standardTerminal(process.stdout), ...(output && { colour: false, interactive: false }) };
     const text = maskKeys(statusAs(format, report, terminal));
     if (output === undefined) print(text);
-    else writeMetricsFile(output, text);
+    else await writeMetricsFile(output, text);
     return statusCode(report);
   });
 }

@@ -30,7 +30,7 @@ import { linkTarget, parentDirs } from './paths';
 export interface PlacingOptions {
   /** All paths that the caller is about to write, in the same array each time. SELinux's policy is then asked about them together. */
   readonly batch?: readonly string[] | undefined;
-  /** The entry is a kept copy of this path, and gets its label. */
+  /** The entry is a copy of this path, and gets its label. */
   readonly copyOf?: string;
   /** Another name of the path's directory, through which all changes are made. */
   readonly through?: string;

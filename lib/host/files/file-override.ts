@@ -1,7 +1,18 @@
-import { linkSync, lstatSync, mkdirSync, renameSync, rmdirSync, rmSync, statSync } from 'node:fs';
+import { linkSync, lstatSync, renameSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { tryCall } from '../../ocf/failure';
-import { readJsonFile, removeFile, syncDirectory, writeDurably, writeJsonFile } from './atomic-file';
+import {
+  createParents,
+  moveInPlace,
+  putInPlace,
+  readJsonFile,
+  removeEntry,
+  removeFile,
+  syncDirectory,
+  temporaryOf,
+  writeDurably,
+  writeJsonFile,
+} from './atomic-file';
 import { anyList, anyText, flag, ifValid } from './json';
 import { readLocalFile } from './local-file';
 import { entryExists, unusedPath } from './paths';
@@ -9,8 +20,6 @@ import { entryExists, unusedPath } from './paths';
 /** The suffix of a local file while it is overridden. */
 const asideSuffix = '.xcatha-local';
 const recordDirectory = '/var/lib/xcatha';
-/** The name is fixed, so that the next run removes what a killed run has left. */
-const temporaryName = '.xcatha-new';
 
 /** The content that temporarily replaces a local file. */
 export interface FileOverride {
@@ -54,20 +63,16 @@ export async function overrideFiles(name: string, files: readonly FileOverride[]
     puts.set(path, { path, digests: [...digests, await digestOf(text)], wasAbsent, directoryWasAbsent });
   }
   await writeJsonFile(record, [...puts.values()]);
-  for (const file of files) overrideFile(file, puts.get(file.path)?.wasAbsent ?? false);
+  for (const file of files) await overrideFile(file, puts.get(file.path)?.wasAbsent ?? false);
   return [];
 }
 
-function overrideFile({ path, text, mode }: FileOverride, wasAbsent: boolean): void {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+async function overrideFile({ path, text, mode }: FileOverride, wasAbsent: boolean): Promise<void> {
+  await createParents(path, 0o700);
   // Save the original as a hard link, so that the path never disappears. A killed run may already have made the link.
   if (!wasAbsent) tryCall(() => linkSync(path, asideOf(path)), 'EEXIST');
-  const temporary = join(dirname(path), temporaryName);
-  rmSync(temporary, { force: true });
   const model = mode === undefined ? statSync(path, { throwIfNoEntry: false }) : undefined;
-  writeDurably(temporary, text, mode ?? model?.mode ?? 0o644, model);
-  renameSync(temporary, path);
-  syncDirectory(dirname(path));
+  await putInPlace(path, (temporary) => writeDurably(temporary, text, mode ?? model?.mode ?? 0o644, model));
 }
 
 /**
@@ -105,13 +110,13 @@ export function makeOverridesPermanent(name: string): string[] {
 
 async function restoreOwnFile({ path, digests, wasAbsent, directoryWasAbsent }: OverrideEntry): Promise<boolean> {
   const aside = asideOf(path);
-  rmSync(join(dirname(path), temporaryName), { force: true });
+  removeEntry(temporaryOf(path));
   const now = readLocalFile(path);
   const isOurs = now === undefined || isSameFile(path, aside) || digests.includes(await digestOf(now));
   if (!isOurs) return false;
   if (entryExists(aside)) {
     // rename(2) does nothing if both names are links to the same file, so the second name is removed explicitly.
-    renameSync(aside, path);
+    await moveInPlace(aside, path);
     rmSync(aside, { force: true });
   } else if (wasAbsent) {
     rmSync(path, { force: true });

@@ -1,14 +1,13 @@
-import { existsSync, lstatSync, mkdirSync, readFileSync, readlinkSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { runOk } from '../programs/run';
-import { readJsonFile, syncDirectory, syncFile, writeJsonFile } from './atomic-file';
+import { readJsonFile, syncDirectory, writeJsonFile } from './atomic-file';
 import { anyList, ifValid } from './json';
+import { keepCopy, putBack } from './kept-copy';
 import { entryExists } from './paths';
 
 const keptDirectory = '/var/lib/xcatha/kept';
 /** The index is written last, so its presence means that all copies are complete. */
 const indexName = 'index.json';
-const copyOrSyncLimitMs = 60_000;
 
 /** The files that were copied, and those that did not exist. */
 interface Index {
@@ -17,21 +16,15 @@ interface Index {
 }
 
 /**
- * Saves copies of local files, with owner, mode and label, for `restoreOriginalFiles`. A hard link (as in file-override.ts) would not
+ * Saves copies of local files, with all their attributes, for `restoreOriginalFiles`. A hard link (as in file-override.ts) would not
  * survive a write in place, and the copies are stored elsewhere because service directories are copied to the shared data. Existing copies
  * are not replaced, so a repeated run does not save modified files. Throws system errors; Failure as runOk.
  */
 export async function saveOriginalFiles(paths: readonly string[], directory = keptDirectory): Promise<void> {
   if (hasOriginalFiles(directory)) return;
   const kept = paths.filter(entryExists);
-  for (const path of kept) {
-    const copy = join(directory, path);
-    mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
-    rmSync(copy, { force: true });
-    await copyWhole(path, copy);
-  }
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  await runOk('sync', ['--file-system', directory], { timeoutMs: copyOrSyncLimitMs });
+  for (const path of kept) await keepCopy(path, join(directory, path));
   const index: Index = { kept, absent: paths.filter((path) => !kept.includes(path)) };
   await writeJsonFile(join(directory, indexName), index);
 }
@@ -64,19 +57,6 @@ export async function restoreOriginalFiles(directory = keptDirectory): Promise<v
 export function discardOriginalFiles(directory = keptDirectory): void {
   rmSync(join(directory, indexName), { force: true });
   rmSync(directory, { recursive: true, force: true });
-}
-
-async function putBack(copy: string, path: string): Promise<void> {
-  const temporary = `${path}.xcatha-new`;
-  rmSync(temporary, { force: true });
-  await copyWhole(copy, temporary);
-  renameSync(temporary, path);
-}
-
-/** Copies a file or link with all its attributes, and syncs it to disk. */
-async function copyWhole(from: string, to: string): Promise<void> {
-  await runOk('cp', ['--archive', '--no-target-directory', from, to], { timeoutMs: copyOrSyncLimitMs });
-  if (!lstatSync(to).isSymbolicLink()) syncFile(to);
 }
 
 function isSame(one: string, other: string): boolean {

@@ -1,6 +1,6 @@
-import { chmodSync, lstatSync, readdirSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, lstatSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { syncDirectory, syncFile } from '../../host/files/atomic-file';
+import { putInPlace, syncFile } from '../../host/files/atomic-file';
 import { expandGlob, realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
@@ -51,15 +51,12 @@ export async function copyIso({ link, target, bytes }: LinkedIso, stop?: AbortSi
     if (name.startsWith(temporaryPrefix)) rmSync(join(media, name), { force: true });
   const free = await freeSpace(media, Deadline.in(storageMs));
   if (free.bytes < 2 * bytes) throw new Error(`it has ${bytesText(bytes)}, and only ${bytesText(free.bytes)} are free`);
-  const temporary = join(media, `${temporaryPrefix}${process.pid}`);
-  try {
+  const copy = async (temporary: string) => {
     await runOk('cp', ['--', target, temporary], { timeoutMs: copyMs, stop });
     chmodSync(temporary, 0o644);
     syncFile(temporary);
-    // Another copycds may have linked another ISO meanwhile.
-    if (realpathSync(link) === target) renameSync(temporary, link);
-    syncDirectory(media);
-  } finally {
-    rmSync(temporary, { force: true });
-  }
+  };
+  // Another copycds may have linked another ISO meanwhile.
+  const isStillWanted = () => realpathSync(link) === target;
+  await putInPlace(link, copy, { temporaryName: `${temporaryPrefix}${process.pid}`, isStillWanted });
 }

@@ -1,7 +1,7 @@
-import { existsSync, linkSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { existsSync, linkSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { replaceFile } from '../../host/files/atomic-file';
+import { putInPlace, replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { failureText, run } from '../../host/programs/run';
@@ -177,12 +177,7 @@ async function edit(
     const changed = text === undefined ? text : change(text, names);
     if (changed === undefined || changed === text) continue;
     await replaceFile(first, Buffer.from(changed, 'latin1'));
-    for (const link of links) {
-      const temporary = join(dirname(link), `.${basename(link)}.xcatha-new`);
-      rmSync(temporary, { force: true });
-      linkSync(first, temporary);
-      renameSync(temporary, link);
-    }
+    for (const link of links) await putInPlace(link, (temporary) => linkSync(first, temporary));
   }
 }
 

@@ -328,7 +328,7 @@ function blockingSpawner(answer: Program) {
 }
 
 /** Replaces spawn of node:child_process. The child exits as soon as it has read its input. */
-function spawner(isInstalled: (program: string) => boolean, answer: Program) {
+export function spawner(isInstalled: (program: string) => boolean, answer: Program) {
   type Stdio = string | readonly (string | number)[];
   return (path: string, args: readonly string[], { stdio = 'pipe', env }: { stdio?: Stdio; env?: Environment }) => {
     const program = isInstalled(path) ? path : basename(path);

@@ -59,7 +59,8 @@ export const software = {
     nodels: () => 'node1\n',
     'xcat-vip': () => '',
     sync: () => '',
-    cp: ([, , from = '', to = '']) => {
+    cp: (args) => {
+      const [from = '', to = ''] = args.slice(-2);
       writeFileSync(to, readFileSync(from));
       return '';
     },

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { putInPlace, resolveLinks } from '../../../host/files/atomic-file';
 import type { ConfigFiles } from '../../../host/files/config-files';
 import { type CommandResult, failureCause, isInstalled, run } from '../../../host/programs/run';
 import { runWithTempDirectory } from '../../../host/run-state';
@@ -55,7 +56,6 @@ export async function checkConfiguration({ server, path }: MainConfig, deadline:
 const coverAndRun = `
   while ((my $new = shift) ne '--') {
     my $path = shift;
-    system('chcon', "--reference=$path", $new) if -e '/sys/fs/selinux/enforce';
     system('mount', '--no-mtab', '--bind', $new, $path) == 0 or exit 127;
   }
   exec { $ARGV[0] } @ARGV or exit 127;`;
@@ -80,12 +80,15 @@ export async function runCheckerOnTexts(
   deadline: Deadline,
 ): Promise<ConfigCheckResult> {
   if (!isInstalled(checkers[server][0])) return 'unknown';
-  const result = await runWithTempDirectory((directory) => {
-    const pairs = [...rewritten].flatMap(([covered, text], index) => {
-      const file = join(directory, String(index));
-      writeFileSync(file, text, 'latin1');
-      return [file, covered];
-    });
+  const result = await runWithTempDirectory(async (directory) => {
+    const pairs: string[] = [];
+    for (const [covered, text] of rewritten) {
+      const file = join(directory, String(pairs.length));
+      await putInPlace(file, (temporary) => writeFileSync(temporary, text, 'latin1'), {
+        copyOf: resolveLinks(covered),
+      });
+      pairs.push(file, covered);
+    }
     const command = ['perl', '-e', coverAndRun, ...pairs, '--', ...checkers[server], path];
     return run('unshare', ['--mount', '--propagation=slave', ...command], { deadline, timeoutMs: checkLimitMs });
   });

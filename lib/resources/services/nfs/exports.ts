@@ -1,6 +1,5 @@
-import { mkdirSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { exportsFile, listExportsFiles, parseExports, splitExports } from '../../../host/exports';
+import { createParents } from '../../../host/files/atomic-file';
 import { anyObject, ifValid } from '../../../host/files/json';
 import { isBelow } from '../../../host/files/paths';
 import { editLatin1, readLatin1 } from '../../../host/names/text-block';
@@ -114,7 +113,7 @@ async function edit(file: string, change: (lines: readonly string[]) => string[]
   const before = readLatin1(file) ?? '';
   const text = change(linesOf(before)).join('');
   if (text === before) return;
-  mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
+  await createParents(file, 0o755);
   await editLatin1(file, () => (text === '' && file !== exportsFile ? undefined : text));
 }
 

@@ -107,13 +107,14 @@ export async function rebuildImage(
     );
     const scripts = names.filter((name) => !/^(xcat\/genesis\.|pxelinux\.0$)/.test(name));
     const binaries = names.filter((name) => !scripts.includes(name) && join(made, name) !== image);
-    for (const name of binaries) changes.install(join(top, name), join(made, name));
+    changes.expect(names.map((name) => join(top, name)));
+    for (const name of binaries) await changes.install(join(top, name), join(made, name));
     // The scripts that stay may use another name of the image. The kernel recognises the compression by the content.
     for (const path of new Set([join(top, relative(made, image)), ...imageFiles(top, architecture)]))
-      changes.install(path, image);
+      await changes.install(path, image);
     // This file tells xCAT that the image is an OpenEmbedded one.
     const marker = `xcat/genesis.exact-arch.${architecture}`;
-    if (!names.includes(marker) && existsSync(join(top, marker))) changes.remove(join(top, marker));
+    if (!names.includes(marker) && existsSync(join(top, marker))) await changes.remove(join(top, marker));
 
     const replacements = await ownAddressReplacements(deadline);
     for (const name of scripts) {
@@ -121,7 +122,7 @@ export async function rebuildImage(
       const text = withVirtualAddresses(readFileSync(join(made, name), 'utf8'), replacements);
       if (text === undefined || !mayReplaceScript(path, text, upgraded)) continue;
       writeFileSync(join(made, name), text);
-      changes.install(path, join(made, name));
+      await changes.install(path, join(made, name));
     }
   } finally {
     rmSync(scratch, { recursive: true, force: true });

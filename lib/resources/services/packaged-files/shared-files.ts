@@ -1,19 +1,8 @@
-import {
-  cpSync,
-  lstatSync,
-  lutimesSync,
-  mkdirSync,
-  readFileSync,
-  readlinkSync,
-  renameSync,
-  rmSync,
-  type Stats,
-  statSync,
-  symlinkSync,
-  utimesSync,
-} from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { syncDirectory, syncFile, writeDurably } from '../../../host/files/atomic-file';
+import { lstatSync, readFileSync, readlinkSync, rmSync, type Stats, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { createParents, putInPlace, syncDirectory } from '../../../host/files/atomic-file';
+import { createFile, createLink } from '../../../host/files/entries';
+import { keepContent } from '../../../host/files/kept-copy';
 import { matchesDigest } from '../../../host/files/package-digest';
 import { tryCall } from '../../../ocf/failure';
 
@@ -42,63 +31,49 @@ export function modifiedTime(path: string): number | undefined {
   return entryAt(path)?.mtimeMs;
 }
 
-/** Changes shared files, each in one step, and first keeps a copy below `kept`. All methods throw system errors. */
+/** Changes shared files, each in one step, and first keeps a copy below `kept`. All methods throw as putInPlace. */
 export class FileChanges {
+  private batch: readonly string[] = [];
+
   constructor(
     private readonly kept: string,
     readonly say: (line: string) => void,
   ) {}
 
-  install(path: string, source: string): void {
+  /** Names the paths that may be written next. */
+  expect(paths: readonly string[]): void {
+    this.batch = paths;
+  }
+
+  async install(path: string, source: string): Promise<void> {
     const stats = statSync(source);
-    this.replace(path, (temporary) => {
-      writeDurably(temporary, readFileSync(source), stats.mode, stats);
-      utimesSync(temporary, stats.atime, stats.mtime);
-    });
+    const attributes = { mode: stats.mode, owner: stats, times: stats };
+    await this.replace(path, (temporary) => createFile(temporary, readFileSync(source), attributes));
   }
 
   /** `time` is in ms since 1970. */
-  link(path: string, target: string, time: number): void {
-    this.replace(path, (temporary) => {
-      symlinkSync(target, temporary);
-      lutimesSync(temporary, time / 1000, time / 1000);
-    });
+  async link(path: string, target: string, time: number): Promise<void> {
+    const times = { atime: new Date(time), mtime: new Date(time) };
+    await this.replace(path, (temporary) => createLink(temporary, target, { times }));
   }
 
-  remove(path: string): void {
-    const copy = this.keep(path);
+  async remove(path: string): Promise<void> {
+    const copy = await this.keep(path);
     rmSync(path);
     this.say(`removed ${path}; it is kept as ${copy}`);
     syncDirectory(dirname(path));
   }
 
-  private replace(path: string, create: (temporary: string) => void): void {
-    const temporary = join(dirname(path), `.${basename(path)}.xcatha-new`);
-    mkdirSync(dirname(path), { recursive: true });
-    rmSync(temporary, { force: true });
-    try {
-      create(temporary);
-      const copy = entryAt(path) && this.keep(path);
-      renameSync(temporary, path);
-      this.say(copy ? `replaced ${path}; the former one is ${copy}` : `added ${path}`);
-    } finally {
-      rmSync(temporary, { force: true });
-    }
-    syncDirectory(dirname(path));
+  private async replace(path: string, create: (temporary: string) => unknown): Promise<void> {
+    await createParents(path, 0o777, this.batch);
+    const copy = entryAt(path) && (await this.keep(path));
+    await putInPlace(path, create, { batch: this.batch });
+    this.say(copy ? `replaced ${path}; the former one is ${copy}` : `added ${path}`);
   }
 
-  private keep(path: string): string {
+  private async keep(path: string): Promise<string> {
     const copy = join(this.kept, path);
-    const target = linkTarget(path);
-    mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
-    rmSync(copy, { force: true });
-    if (target === undefined) {
-      cpSync(path, copy, { preserveTimestamps: true });
-      syncFile(copy);
-    } else {
-      symlinkSync(target, copy);
-    }
-    syncDirectory(dirname(copy));
+    await keepContent(path, copy, linkTarget(path) ?? readFileSync(path));
     return copy;
   }
 }

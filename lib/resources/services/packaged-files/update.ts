@@ -103,9 +103,9 @@ async function copyPackages(
     };
     if (await isNewer(upgrade, update.savedState.deadline)) {
       const needsMigration = mainPackage.test(one.name) && former !== undefined && former.version !== one.version;
-      finish(applyUpgrade(upgrade, owned, changes), imagesToRebuild(upgrade, needsMigration), needsMigration);
+      finish(await applyUpgrade(upgrade, owned, changes), imagesToRebuild(upgrade, needsMigration), needsMigration);
     } else if (former?.version === one.version && !former.links) {
-      finish(supplyLinks(upgrade, changes), missedImages(upgrade));
+      finish(await supplyLinks(upgrade, changes), missedImages(upgrade));
     } else if (hasReplacedNewer(upgrade)) {
       finish([], []);
     }

@@ -63,11 +63,15 @@ function isOutdated(path: string, upgrade: Upgrade): boolean {
 }
 
 /** Adds, replaces and removes files and links, and returns the errors. `owned` has the paths of all packages. */
-export function applyUpgrade(upgrade: Upgrade, owned: ReadonlySet<string>, changes: FileChanges): string[] {
+export async function applyUpgrade(
+  upgrade: Upgrade,
+  owned: ReadonlySet<string>,
+  changes: FileChanges,
+): Promise<string[]> {
   const { former, sources } = upgrade;
   const dropped = pathsOf(former).filter((path) => !(path in sources) && !owned.has(path));
   // A link may become a directory, and a directory a link. So the dropped paths go first, before anything is read through them.
-  const errors = errorsOf(dropped, (path) => removeDropped(path, upgrade, changes));
+  const errors = await errorsOf(dropped, (path) => removeDropped(path, upgrade, changes));
   const differing = pathsOf(upgrade).filter((path) => isChanged(path, upgrade) && !isCurrent(path, upgrade));
   // Without evidence of an upgrade, a missing file is one that the site has deleted.
   const isUpgrade =
@@ -78,49 +82,48 @@ export function applyUpgrade(upgrade: Upgrade, owned: ReadonlySet<string>, chang
   const reachable = differing.filter((path) => !isBelow(path, stayed));
   // The missing files come first, so that a killed run leaves that evidence.
   reachable.sort((one, other) => (modifiedTime(one) ?? 0) - (modifiedTime(other) ?? 0));
-  return [...errors, ...errorsOf(reachable, (path) => updatePath(path, upgrade, changes))];
+  return [...errors, ...(await updatePaths(reachable, upgrade, changes))];
 }
 
 /**
  * For a package that was recorded without its links. Adds each one that has something to lead to, and replaces those that are older than
  * the package's build. Returns the errors.
  */
-export function supplyLinks(recorded: Upgrade, changes: FileChanges): string[] {
+export function supplyLinks(recorded: Upgrade, changes: FileChanges): Promise<string[]> {
   const upgrade = { ...recorded, former: undefined };
   const isDue = ([path, target]: [string, string]) =>
     !isCurrent(path, upgrade) && (existsSync(resolve(dirname(path), target)) || leadsToOtherLink(path, upgrade));
-  const paths = Object.entries(upgrade.links).filter(isDue);
-  return errorsOf(
-    paths.map(([path]) => path),
-    (path) => updatePath(path, upgrade, changes),
-  );
+  const paths = Object.entries(upgrade.links)
+    .filter(isDue)
+    .map(([path]) => path);
+  return updatePaths(paths, upgrade, changes);
 }
 
 function leadsToOtherLink(path: string, { links }: Upgrade): boolean {
   return isBelow(resolve(dirname(path), links[path] ?? ''), Object.keys(links));
 }
 
-function errorsOf(paths: readonly string[], change: (path: string) => void): string[] {
-  return paths.flatMap((path) => {
-    try {
-      change(path);
-      return [];
-    } catch (error) {
-      return `${path}: ${errorText(error)}`;
-    }
-  });
+function updatePaths(paths: readonly string[], upgrade: Upgrade, changes: FileChanges): Promise<string[]> {
+  changes.expect(paths);
+  return errorsOf(paths, (path) => updatePath(path, upgrade, changes));
 }
 
-function removeDropped(path: string, upgrade: Upgrade, changes: FileChanges): void {
+async function errorsOf(paths: readonly string[], change: (path: string) => Promise<void>): Promise<string[]> {
+  const errors: string[] = [];
+  for (const path of paths) await change(path).catch((error: unknown) => errors.push(`${path}: ${errorText(error)}`));
+  return errors;
+}
+
+async function removeDropped(path: string, upgrade: Upgrade, changes: FileChanges): Promise<void> {
   // An interrupted run may have put the new version's link or directory in its place.
   const isBehindLink = Object.keys(upgrade.links).some((link) => isBelow(path, [link]) && linkTarget(link));
   const entry = isBehindLink ? undefined : entryAt(path);
   if (!entry || entry.isDirectory()) return;
-  if (isOutdated(path, upgrade)) changes.remove(path);
+  if (isOutdated(path, upgrade)) await changes.remove(path);
   else changes.say(`kept the site's ${path}, which is newer than ${upgrade.name}`);
 }
 
-function updatePath(path: string, upgrade: Upgrade, changes: FileChanges): void {
+async function updatePath(path: string, upgrade: Upgrade, changes: FileChanges): Promise<void> {
   const { name, digests, links, sources, installed, built, former } = upgrade;
   const source = sources[path] ?? '';
   const target = links[path];
@@ -129,9 +132,9 @@ function updatePath(path: string, upgrade: Upgrade, changes: FileChanges): void 
   } else if (entryAt(path) && !isOutdated(path, upgrade)) {
     changes.say(`kept the site's ${path}, which is newer than ${name}`);
   } else if (target !== undefined) {
-    changes.link(path, target, built * 1000 || installed);
+    await changes.link(path, target, built * 1000 || installed);
   } else if (hasDigest(source, digests[path])) {
-    changes.install(path, source);
+    await changes.install(path, source);
   } else if (entryAt(path)) {
     // Ansible repeats an edit on the passive node after the upgrade, and finds nothing to do on the active one.
     // Without a record, an edit that both copies have is older than the set-up, whatever its time.

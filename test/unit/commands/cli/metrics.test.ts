@@ -42,11 +42,11 @@ test('the metrics file is replaced atomically and is world-readable; a symbolic 
   const directory = t.testdir({ 'old.prom': 'old', 'link.prom': t.fixture('symlink', 'old.prom') });
   const file = join(directory, 'old.prom');
   const { ino } = statSync(file);
-  writeMetricsFile(file, 'new');
+  await writeMetricsFile(file, 'new');
   t.not(statSync(file).ino, ino);
   t.equal(statSync(file).mode & 0o777, 0o644);
-  t.throws(() => writeMetricsFile(join(directory, 'link.prom'), 'other'), /is not a regular file/);
-  t.throws(() => writeMetricsFile(join(directory, 'missing/x.prom'), 'other'), /ENOENT/);
+  await t.rejects(writeMetricsFile(join(directory, 'link.prom'), 'other'), /is not a regular file/);
+  await t.rejects(writeMetricsFile(join(directory, 'missing/x.prom'), 'other'), /ENOENT/);
   t.equal(readFileSync(file, 'utf8'), 'new');
   t.same(readdirSync(directory), ['link.prom', 'old.prom']);
 });

@@ -73,9 +73,10 @@ test('an interrupted restore is completed by the next run, and a deleted directo
   const { named, kept, paths } = host(t);
   await saveOriginalFiles(paths, kept);
   writeFileSync(named, 'of xCAT\n');
-  writeFileSync(`${named}.xcatha-new`, 'ow');
+  const temporary = join(named, '../.named.conf.xcatha-new');
+  writeFileSync(temporary, 'ow');
   await restoreOriginalFiles(kept);
-  t.strictSame([readFileSync(named, 'utf8'), existsSync(`${named}.xcatha-new`)], ['own\n', false]);
+  t.strictSame([readFileSync(named, 'utf8'), existsSync(temporary)], ['own\n', false]);
   rmSync(join(named, '..'), { recursive: true });
   await restoreOriginalFiles(kept);
   t.notOk(existsSync(join(named, '..')));
