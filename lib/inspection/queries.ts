@@ -10,7 +10,7 @@ import { nicAddresses } from '../host/network/addresses';
 import { autoUpgradedPackages } from '../host/packages';
 import { isInstalled } from '../host/programs/run';
 import { locks } from '../host/run-state';
-import { selinuxState } from '../host/selinux';
+import { selinuxMode } from '../host/selinux/mode';
 import { processesToBeKilled } from '../host/storage/disk-holders';
 import { Journal } from '../journal/journal';
 import { lastCopyProgress } from '../journal/removal-progress';
@@ -41,7 +41,7 @@ import { isosOnHost } from '../xcat/files/linked-isos';
 import { missingFiles } from '../xcat/files/missing';
 import { fileTableNames } from '../xcat/files/table-files';
 import { xcatInstallationProblems } from '../xcat/installation';
-import { localSetId as readLocalSet } from '../xcat/records/local-data-set';
+import { isSetUp, localSetId as readLocalSet } from '../xcat/records/local-data-set';
 import { removedManifestFile } from '../xcat/records/manifest';
 import { bootFilePaths, findBootFiles } from '../xcat/references/boot-files';
 import { tableCache } from '../xcat/table-cache';
@@ -60,6 +60,7 @@ import { dependentNames, ownResolver } from './facts/name-sources';
 import { neededNames } from './facts/needed-names';
 import { obsoleteAddresses } from './facts/obsolete-addresses';
 import { dnsQueryFacts } from './facts/resolving';
+import { hostPolicy, sharedLabels } from './facts/selinux';
 import { askServiceNode, locateServiceNodes } from './facts/service-nodes';
 import { serviceFacts } from './facts/service-states';
 import {
@@ -138,6 +139,13 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
   /** Like `ofSetup`, for a list that is empty unless this node is active. */
   const listOnActive = <T>(gather: (settings: Settings) => Promise<T[]>) =>
     ofSetup(async (own) => ((await isActiveHere()) ? gather(own) : []));
+
+  const ofSelinux = <T>(gather: (settings: Settings) => Promise<T>) =>
+    ofSetup((own) => {
+      if (selinuxMode() === 'disabled') throw new NotApplicable('SELinux is disabled');
+      if (!isSetUp()) throw new NotApplicable('this node is not set up');
+      return gather(own);
+    });
 
   /** Also available on the passive node, which cannot read the tables. */
   const siteTable = ofXcat((_, directory) => savedOrLocalSite(directory, deadline));
@@ -364,7 +372,12 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     certificates: ofData(async (_, directory) =>
       certificateFacts(directory, deadline, directory && valueIfKnown(await siteTable())?.configDirectory),
     ),
-    selinux: fact(selinuxState),
+    selinuxMode: fact(selinuxMode),
+    hostPolicy: ofSelinux(({ directory }) => hostPolicy(directory)),
+    sharedLabels: ofSelinux(async ({ directory, attachments }) => {
+      if (!valueIfKnown(await storage())?.manifest) throw new NotApplicable('this node does not see the data');
+      return sharedLabels(directory, attachments, deadline);
+    }),
     networkdLinks: ofSetup(async (own) => networkdLinks(own, valueOrSkip(await addresses()))),
     hostsConflicts: ofData(async (_, directory) => {
       if (directory === undefined) throw new NotApplicable('there is no data set');

@@ -11,6 +11,8 @@ export const journalFile = '/var/lib/xcatha/journal.json';
 export type SetupMode = 'create' | 'join';
 
 export type StepId =
+  | 'selinux-policy'
+  | 'selinux-labels'
   | 'drbd'
   | 'disk-guard'
   | 'no-fencing'

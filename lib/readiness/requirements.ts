@@ -1,5 +1,6 @@
 import { type Accounts, localAccounts } from '../host/accounts';
-import { fields, listOf, number, optional, type TypeOf } from '../host/files/json';
+import { hasSelinux } from '../host/files/atomic-file';
+import { fields, listOf, number, oneOf, optional, type TypeOf } from '../host/files/json';
 import { matching, safeName, textLine } from '../host/files/text-validators';
 import { sortedUnique } from '../host/lists';
 import { nicAddresses } from '../host/network/addresses';
@@ -8,6 +9,7 @@ import { procLink, procText } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { daemonTimeZone, utcOffsetReader } from '../host/time-zone';
 import { tableInterfaces } from '../inspection/facts/node-differences';
+import { sharedLabels } from '../inspection/facts/selinux';
 import { locateServiceNodes, type ServiceNode } from '../inspection/facts/service-nodes';
 import { allVirtualAddresses, type Settings } from '../inspection/facts/settings';
 import { fileOwners, storageFacts } from '../inspection/facts/shared-directory';
@@ -70,6 +72,8 @@ const needsShape = fields({
   serviceNodes: optional(listOf(fields({ name: textLine, ip: optional(matching(/^[\d.]+$/)) }))),
   /** The seconds by which the times that xCAT records are ahead of UTC. */
   utcOffset: optional(number),
+  /** Why the shared data lacks SELinux labels, if it does. */
+  labelFault: optional(oneOf(['disabled', 'storage', 'files'])),
 });
 
 /**
@@ -128,6 +132,7 @@ export async function publishRequirements(
     gateways: gateways && (await ifKnown(activeGateways(gateways, held, limit()))),
     paths: await ifKnown(cached('paths', async () => neededPaths(settings, cib), ofTables)),
     disks: await ifKnown(activeDisks(cib, limit())),
+    labelFault: await ifKnown(labelFault(settings, limit())),
     owners,
   };
   await publishRecord(nodeAttributes.testNeeds, needs, deadline);
@@ -162,6 +167,16 @@ async function neededOfWebServer(
   const port = services.find(({ name }) => name === 'http')?.sockets[0]?.port;
   if (program === undefined || port === undefined) return { port: 80, addresses: [], urls: [] };
   return webRequirements(program, port, settings, await tables(), limit());
+}
+
+async function labelFault(
+  { directory, attachments }: Settings,
+  deadline: Deadline,
+): Promise<Requirements['labelFault']> {
+  if (!hasSelinux()) return 'disabled';
+  const { areHeld, mislabelled } = await sharedLabels(directory, attachments, deadline);
+  if (!areHeld) return 'storage';
+  return mislabelled.length > 0 ? 'files' : undefined;
 }
 
 /** A node attribute is small. */

@@ -8,6 +8,7 @@ import { clusterOrSkip, settingsOrSkip } from '../inspection/preconditions';
 import { promotionObstacles } from '../inspection/rules/fence-peer';
 import { canFenceWithout } from '../inspection/rules/node-loss';
 import { clockAdvice, clockToleranceSeconds } from '../inspection/rules/node-mismatches';
+import { isOrWillBeEnforcing, storageWithoutLabelsFinding } from '../inspection/rules/selinux';
 import { interfaceFinding } from '../inspection/rules/vip';
 import { isConsoleServer } from '../resources/services/consoles';
 import type { ReadinessFacts } from './facts';
@@ -23,6 +24,7 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
     const cluster = valueIfKnown(facts.cluster);
     return cluster ? promotionObstacles(cluster, cluster.node) : [];
   },
+  selinux: labelFindings,
   'standby-units': unitFindings,
   'standby-programs': programFindings,
   'standby-fencing': fenceAgentFindings,
@@ -107,6 +109,19 @@ function servicesHere(facts: ReadinessFacts): NeededService[] {
   return valueOrSkip(facts.needs).services.filter(
     (one) => !missing.some(({ name }) => name === one.name) && !isReplaced(one),
   );
+}
+
+function labelFindings(facts: ReadinessFacts): Finding[] {
+  if (!isOrWillBeEnforcing(valueOrSkip(facts.selinuxMode))) return [];
+  const { labelFault } = valueOrSkip(facts.needs);
+  if (labelFault === undefined) return [];
+  if (labelFault === 'storage') return [storageWithoutLabelsFinding('the shared storage')];
+  const { activeNode } = facts.exchanged;
+  const setUp = { command: 'xcatha-setup', host: activeNode };
+  const evidence = 'SELinux would deny the services their files, because the shared data lacks labels';
+  return labelFault === 'disabled'
+    ? [problem(`${evidence}: ${activeNode} has SELinux disabled`, remedy`enable it there, then set them: ${setUp}`)]
+    : [problem(evidence, remedy`set them: ${setUp}`)];
 }
 
 function unitFindings(facts: ReadinessFacts): Finding[] {

@@ -30,7 +30,10 @@ const base: readonly Package[] = [
     },
   },
   { checkedIn: 'libselinux 2.9', programs: { matchpathcon: '-N -m -n', selabel_lookup: '-b -k -r -t' } },
-  { checkedIn: 'policycoreutils 2.9', programs: { restorecon: '' } },
+  {
+    checkedIn: 'policycoreutils 2.9',
+    programs: { restorecon: '-i -n -v', semodule: '--enable --install --list-modules=full --remove' },
+  },
   {
     checkedIn: 'coreutils 8.30',
     programs: {
@@ -55,7 +58,7 @@ const base: readonly Package[] = [
       stat: '-L -c --dereference --file-system --format',
       sync: '--file-system',
       tail: '--lines',
-      test: '-s -w',
+      test: '-d -s -w',
       timeout: launcher('--signal'),
       touch: '-a --no-create',
       truncate: '--size',
@@ -105,8 +108,8 @@ const base: readonly Package[] = [
   {
     checkedIn: 'findutils 4.6.0',
     programs: {
-      find: `-H -L -empty -exec -executable -gid -ignore_readdir_race -links -lname -maxdepth -mindepth -name -newer -newerct -newermt -o -path -print0 -printf
-        -prune -print -quit -readable -regex -regextype -size -type -uid`,
+      find: `-H -L -context -empty -exec -executable -gid -ignore_readdir_race -links -lname -maxdepth -mindepth -name -newer -newerct -newermt -o -path -print0 -printf
+        -prune -print -quit -readable -regex -regextype -size -type -uid -xdev`,
       xargs: launcher('--arg-file --max-lines --no-run-if-empty --null'),
     },
   },
@@ -131,7 +134,7 @@ const base: readonly Package[] = [
   {
     checkedIn: 'rsync 3.1.3',
     programs: {
-      rsync: `-AX -aHS --backup --backup-dir --checksum --copy-links --delete --delete-before --dry-run --existing --files-from --filter --force
+      rsync: `-AX -X -aHS --backup --backup-dir --checksum --copy-links --delete --delete-before --dry-run --existing --files-from --filter --force
         --from0 --ignore-existing --ignore-missing-args --info=progress2 --inplace --itemize-changes --modify-window --no-inc-recursive --no-sparse
         --numeric-ids --omit-dir-times --rsh -s --stats`,
     },

@@ -27,7 +27,6 @@ import { resetNotifyHostname } from '../../lib/host/nfs/lock-holders';
 import { run } from '../../lib/host/programs/run';
 import { setSelfCommand } from '../../lib/host/programs/self';
 import { sharedStorage } from '../../lib/host/storage/storage';
-import { selinuxFinding } from '../../lib/inspection/rules/host';
 import { Deadline } from '../../lib/ocf/deadline';
 import { installSavedLines } from '../../lib/resources/saved-state/hosts-entries';
 import { fixLogrotateRule } from '../../lib/resources/services/console-logs';
@@ -295,16 +294,6 @@ const rows: Record<string, Row> = {
       `${vip}:/install /a nfs\n \t${vip}:/install/b /b nfs\n #10.0.0.1:/install /c nfs\n 10.0.0.1:/home /d nfs`,
     ),
     edit: editRunningNode,
-  },
-  "SELinux's mode, by the printed command": {
-    file: '/etc/selinux/config',
-    ...changing('SELINUX=enforcing', 'SELINUX=permissive'),
-    edit: () =>
-      runPrinted(
-        /"command":"(sed .*?)"/.exec(
-          JSON.stringify(selinuxFinding({ isEnforcing: false, atBoot: 'configuration' })),
-        )[1],
-      ),
   },
 };
 

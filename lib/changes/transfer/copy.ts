@@ -2,7 +2,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import { findProcesses } from '../../host/programs/process-search';
-import { run, runOk } from '../../host/programs/run';
+import { type run, runOk } from '../../host/programs/run';
 import { signalProcesses } from '../../host/programs/signals';
 import { type FileTree, reachablePath, runInTree } from '../../host/storage/local-tree';
 import { Deadline, waitUntil } from '../../ocf/deadline';
@@ -15,10 +15,12 @@ import {
   copyMs,
   copyOptions,
   firstChange,
-  flagsBetween,
   incompleteCode,
   progressFlags,
   requireCopied,
+  rsyncCopyFlags,
+  runCopy,
+  runCopyOk,
   treeArguments,
   verifyCopy,
 } from './rsync';
@@ -54,7 +56,7 @@ export async function preCopy(copies: readonly CopyJob[], { progress, stop }: Co
     for (const tree of trees) {
       const io = { progress: (text: string) => progress(`copying ${tree.from}: ${text}`), stop };
       await refreshChanged(tree, io, false);
-      requireCopied(await run('rsync', [...progressFlags, ...mirrorArguments(tree)], copyOptions(io)), false);
+      requireCopied(await runCopy([...progressFlags, ...mirrorArguments(tree)], copyOptions(io)), false);
     }
     await flush(trees.map(({ to }) => to));
     const tookMs = performance.now() - began;
@@ -78,7 +80,7 @@ export async function finishCopy(copy: CopyJob, io: CopyIo, { checksum, mayChang
   const { from, to } = copy;
   await runOk('mkdir', ['-p', dirname(to)], { timeoutMs: fileOperationMs });
   if (isFile(from)) {
-    await runOk('rsync', [...flagsBetween(from, dirname(to)), '--checksum', from, to], copyOptions(io));
+    await runCopyOk([...rsyncCopyFlags([from, dirname(to)]), '--checksum', from, to], copyOptions(io));
     return;
   }
   if (!hasStamps(to)) await preCopy([copy], io);
@@ -97,7 +99,7 @@ async function refreshChanged(copy: CopyJob, io: CopyIo, isLast: boolean): Promi
   if (statSync(names).size > 0 && readdirSync(to).length > 0) {
     const selection = ['--from0', `--files-from=${names}`, '--ignore-missing-args', '--existing'];
     const args = [...progressFlags, ...selection, '--checksum', '--force', ...treeArguments(copy)];
-    const result = await run('rsync', args, copyOptions(io));
+    const result = await runCopy(args, copyOptions(io));
     requireCopied(result, isLast);
     if (result.code === incompleteCode) return;
   }
@@ -117,9 +119,11 @@ export async function copyEntries(from: FileTree, names: readonly string[], to: 
   const selection = isFile(reachablePath(from))
     ? ['--inplace', '--no-sparse', from.path, to]
     : ['--from0', '--files-from=-', '--ignore-missing-args', `${from.path}/`, `${to}/`];
-  const input = Readable.from([Buffer.from(names.join('\0'), 'latin1')]);
-  const args = [...flagsBetween(from.path, to), '--checksum', '--modify-window=-1', ...selection];
-  requireCopied(await runInTree(from, 'rsync', args, { input, timeoutMs: copyMs }), true);
+  const list = Buffer.from(names.join('\0'), 'latin1');
+  const args = [...rsyncCopyFlags([from.path, to]), '--checksum', '--modify-window=-1', ...selection];
+  const start: typeof run = (program, words, options) =>
+    runInTree(from, program, words, { ...options, input: Readable.from([list]) });
+  requireCopied(await runCopy(args, { timeoutMs: copyMs }, start), true);
 }
 
 function isDirectory(path: string): boolean {

@@ -15,7 +15,7 @@ import type { SetupContext } from '../runner/step';
 import { dropStamps } from './changed-files';
 import { finishCopy, killOrphanCopies, preCopy } from './copy';
 import { flushStorage } from './file-operations';
-import { type CopyIo, copyMs, copyOptions, treeArguments } from './rsync';
+import { type CopyIo, copyMs, copyOptions, runCopyOk, treeArguments } from './rsync';
 
 // Copies the shared directory to another disk. The copy is staged there, so that no start can use it before it is complete.
 
@@ -123,7 +123,7 @@ export async function finishDiskCopy(old: FileSystemRequest, { set, options }: S
   // The copy of the reserve is sparse. The next start makes a real one.
   rmSync(reserveDirectory(staged), { recursive: true, force: true });
   await markAsUnserved(staged);
-  await runOk('rsync', ['--filter=exclude *', ...treeArguments({ from: staged, to: newDiskMount })], copyOptions(io));
+  await runCopyOk(['--filter=exclude *', ...treeArguments({ from: staged, to: newDiskMount })], copyOptions(io));
   moveEntries(entriesOf(staged).reverse(), staged, newDiskMount);
   rmSync(dirname(staged), { recursive: true });
   await flushStorage(newDiskMount);

@@ -6,6 +6,7 @@ import { type FileTree, fileTreeAt, localSubmounts, type Submount } from '../../
 import { readMounts } from '../../host/storage/mounts';
 import { hasLocalMount, type SharedPath } from '../../host/storage/shared-path';
 import { isPseudo } from '../../host/storage/submounts';
+import { relabel } from '../../xcat/labels';
 import { databaseEngines, isDatabaseServerPath } from '../../xcat/layout';
 import { forgetBaselines, hasBaseline } from '../../xcat/records/baselines';
 import type { StepIo } from '../runner/step';
@@ -60,6 +61,7 @@ export async function swapIntoPlace(path: string, source: string | undefined, io
     if (staying.length > 0) io.warn(`${writersText(staying)}: after it exits, copy what it wrote to ${path}`);
   }
   forgetBaselines([path, source ?? path]);
+  await relabel([path], io.warn);
 }
 
 /** A mount point cannot be renamed, and a directory would take the mounts inside it along. */
@@ -110,6 +112,7 @@ export async function updateInPlace(attachment: SharedPath, set: string, io: Ste
   for (const copy of inPlaceCopies(attachment, fileTreeAt(path))) {
     const progress = (text: string) => io.progress(`${copy.to}: ${text}`);
     await mirrorTree(copy, replacedFilesDirectory(path, set), { ...io, progress });
+    await relabel([copy.to], io.warn);
     await flushStorage(copy.to);
   }
 }

@@ -1,4 +1,3 @@
-import { runOk } from '../../host/programs/run';
 import { type TreeSize, treeSize } from '../../host/storage/directory';
 import { type FileTree, runInTree } from '../../host/storage/local-tree';
 import { Deadline } from '../../ocf/deadline';
@@ -9,6 +8,7 @@ import {
   copyOptions,
   progressFlags,
   requireCopied,
+  runCopyOk,
   treeArguments,
   untouchedRules,
   verifyCopy,
@@ -28,7 +28,7 @@ export interface MirrorJob extends CopyJob {
  */
 export async function mirrorTree(mirror: MirrorJob, keepIn: string, io: CopyIo): Promise<void> {
   const args = ['--backup', `--backup-dir=${keepIn}`, ...inPlaceArguments(mirror)];
-  await runOk('rsync', [...progressFlags, '--delete-before', ...args], copyOptions(io));
+  await runCopyOk([...progressFlags, '--delete-before', ...args], copyOptions(io));
   // `to` is visible meanwhile, and what a job has added there stays.
   await verifyCopy(mirror.from, ['--omit-dir-times', ...args], io);
 }

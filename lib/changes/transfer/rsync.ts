@@ -1,5 +1,6 @@
 import { parentDirs } from '../../host/files/paths';
-import { type CommandResult, failureText, type RunOptions, run } from '../../host/programs/run';
+import { type CommandResult, failureText, type RunOptions, requireSuccess, run } from '../../host/programs/run';
+import { holdsLabels } from '../../host/selinux/file-systems';
 import { bytesText } from '../../host/storage/directory';
 import { lacksAclSupport, type Mount, mountOf, readMounts } from '../../host/storage/mounts';
 import { escapeGlob, pseudoMountSubpaths } from '../../host/storage/submounts';
@@ -21,18 +22,40 @@ export const copyMs = 7 * 24 * 3600 * 1000;
 
 /** Preserved on every file system: numeric owners, modes, hard links and sparse files. */
 const rsyncFlags = ['-aHS', '--numeric-ids'];
-/**
- * Preserves ACLs and extended attributes, except the SELinux label: that depends on a file's location, and shared storage may not support
- * it. Any -x rule replaces rsync's own rule for system.*, where NFSv4 shows an ACL that no other file system accepts.
- */
-const attributeFlags = ['-AX', '--filter=-x security.selinux', '--filter=-x system.*'];
+/** Preserves ACLs and extended attributes. Any -x rule replaces rsync's own for system.*, where NFSv4 shows an ACL of its own kind. */
+const attributeFlags = ['-AX', '--filter=-x system.*'];
+const labelFlags = ['-X', '--filter=+x security.selinux', '--filter=-x *'];
+/** It must precede the other rules. */
+const withoutLabels = '--filter=-x security.selinux';
 
 /**
- * Returns the rsync flags for copying to or from `place` in the shared directory. Extended attributes are skipped where the file system
- * lacks them, because rsync would fail on the file capabilities in compute node images.
+ * Returns the rsync flags that the file systems of all these places support. Extended attributes are skipped where one lacks them, because
+ * rsync would fail on the file capabilities in compute node images. NFS may have SELinux labels all the same.
  */
-export function rsyncCopyFlags(place: string, mounts = readMounts()): string[] {
-  return lacksAclSupport(mountOf(mounts, place)?.type) ? rsyncFlags : [...rsyncFlags, ...attributeFlags];
+export function rsyncCopyFlags(places: readonly string[], mounts = readMounts()): string[] {
+  const hasLabels = places.every((place) => holdsLabels(place, mounts));
+  if (places.some((place) => lacksAclSupport(mountOf(mounts, place)?.type)))
+    return [...rsyncFlags, ...(hasLabels ? labelFlags : [])];
+  return [...rsyncFlags, ...attributeFlags, ...(hasLabels ? [] : [withoutLabels])];
+}
+
+/**
+ * Runs a copy. Under SELinux, rsync fails on each original that has no label, such as one from before SELinux was enabled: it may not
+ * remove the label that the copy has inherited. It has copied all other labels by then, so a second pass without labels decides.
+ */
+export async function runCopy(
+  args: readonly string[],
+  options: RunOptions,
+  start: typeof run = run,
+): Promise<CommandResult> {
+  const result = await start('rsync', args, options);
+  const hasLabelErrors = result.code === incompleteCode && result.stderr.includes('security.selinux');
+  return hasLabelErrors ? start('rsync', [withoutLabels, ...args], options) : result;
+}
+
+/** Like runCopy, for a copy in which no file may fail or vanish. @throws Failure as runOk. */
+export async function runCopyOk(args: readonly string[], options: RunOptions): Promise<void> {
+  requireSuccess('rsync', await runCopy(args, options));
 }
 
 /**
@@ -54,11 +77,6 @@ export function untouchedRules(path: string): string[] {
   return [`exclude ${exactly(path)}`, ...parentDirs(path).map((parent) => `protect ${exactly(parent)}`)];
 }
 
-/** Returns the rsync flags that both file systems support. Either path may be the one in the shared directory. */
-export function flagsBetween(from: string, to: string): string[] {
-  return rsyncCopyFlags(from).length < rsyncCopyFlags(to).length ? rsyncCopyFlags(from) : rsyncCopyFlags(to);
-}
-
 /** rsync's exit codes when some files could not be copied, and when some have vanished. */
 export const incompleteCode = 23;
 const vanishedCode = 24;
@@ -70,7 +88,7 @@ export function requireCopied(result: CommandResult, isLast: boolean): void {
 }
 
 export function treeArguments({ from, to }: CopyJob): string[] {
-  return [...flagsBetween(from, to), ...mountFilters(from, to), `${from}/`, `${to}/`];
+  return [...rsyncCopyFlags([from, to]), ...mountFilters(from, to), `${from}/`, `${to}/`];
 }
 
 /** Runs rsync, and returns its report of the first change, or an empty string if it made none. */
@@ -79,13 +97,13 @@ export async function firstChange(args: readonly string[], { stop }: CopyIo): Pr
   const onOutput = (piece: string) => {
     first ||= piece.trim().split('\n')[0] ?? '';
   };
-  requireCopied(await run('rsync', ['--itemize-changes', ...args], { timeoutMs: copyMs, stop, onOutput }), true);
+  requireCopied(await runCopy(['--itemize-changes', ...args], { timeoutMs: copyMs, stop, onOutput }), true);
   return first;
 }
 
 export async function verifyCopy(from: string, args: readonly string[], io: CopyIo): Promise<void> {
   io.progress(`verifying the copy of ${from}`);
-  const different = await firstChange(['--dry-run', ...args], io);
+  const different = await firstChange(['--dry-run', withoutLabels, ...args], io);
   if (different) throw new Error(`the copy of ${from} differs (${different}): is something still writing to it?`);
 }
 

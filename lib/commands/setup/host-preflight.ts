@@ -23,7 +23,7 @@ import {
 import { bootMountFinding } from '../../inspection/rules/boot-mounts';
 import { quorumDeviceFinding } from '../../inspection/rules/cluster';
 import { keaDdnsFinding } from '../../inspection/rules/dhcp';
-import { selinuxFinding, toolFinding } from '../../inspection/rules/host';
+import { toolFinding } from '../../inspection/rules/host';
 import { resolverFinding } from '../../inspection/rules/names';
 import { dependentNameFindings } from '../../inspection/rules/needed-names';
 import { netmaskWarning } from '../../inspection/rules/netmask';
@@ -160,7 +160,6 @@ export async function hostWarnings(
     ...dependentNameFindings(valueIfKnown(await site.dependentNames()) ?? [], cluster, (await site.corosync()) ?? ''),
     hasExternalDns ? undefined : resolverFinding(ip, valueIfKnown(await site.resolverObstacle())),
     toolFinding(valueOrSkip(await site.tools()), optionalTools, false),
-    selinuxFinding(valueIfKnown(await site.selinux())),
     storage.manifest ? undefined : keaDdnsFinding(valueIfKnown(await site.missingKeaDdns())),
     quorumDeviceFinding(valueIfKnown(await site.clusterUnits()) ?? []),
     exportsFinding(valueIfKnown(await site.exportsWithoutFsid()) ?? [], storage.type),

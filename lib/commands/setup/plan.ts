@@ -25,6 +25,7 @@ import { firstStartStep, refreshProbesStep, registerStep, removeGroupStep } from
 import { admitHostStep, removeFormerNodesStep } from './steps/replacement';
 import { restoreLocalConfigStep } from './steps/restore-config';
 import { restoreUnitsStep } from './steps/restore-units';
+import { removeSelinuxPolicyStep, selinuxLabelsStep, selinuxPolicyStep } from './steps/selinux';
 import { serviceDataStep } from './steps/service-data';
 import { servicesStep } from './steps/services';
 import { removeSshKeysStep, sshKeysStep } from './steps/ssh';
@@ -36,6 +37,7 @@ import { stoppedResourcesStep } from './steps/stopped-resources';
  * whatever can be done earlier comes before that.
  */
 export const setupPlan: readonly Step[] = [
+  selinuxPolicyStep,
   drbdStep,
   hostsEntryStep,
   duplicateAddressStep,
@@ -44,6 +46,7 @@ export const setupPlan: readonly Step[] = [
   copyDataStep,
   unitsStep,
   sharesStep,
+  selinuxLabelsStep,
   attachStep,
   extraVipsStep,
   attributesStep,
@@ -92,5 +95,6 @@ export const removalPlan: readonly RemovalStep[] = [
   removeDrbdStep,
   awaitOtherGuardsStep,
   keepHostnameStep,
+  removeSelinuxPolicyStep,
   leaveDataSetStep,
 ];

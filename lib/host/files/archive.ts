@@ -5,6 +5,7 @@ import { errorLine } from '../programs/error-line';
 import { findProcesses } from '../programs/process-search';
 import { failureCause, run } from '../programs/run';
 import { signalProcesses } from '../programs/signals';
+import { holdsLabels } from '../selinux/file-systems';
 import { lacksAclSupport, mountOf, readMounts } from '../storage/mounts';
 import { escapeGlob, pseudoMountSubpaths } from '../storage/submounts';
 import { bytesOf, describeFile } from './listing';
@@ -23,10 +24,12 @@ export interface ArchiveContents {
   readonly excluded?: readonly string[];
 }
 
-/** As for a copy: ACLs and extended attributes where the file system has them, but no SELinux labels. */
+/** As for a copy: ACLs, extended attributes and SELinux labels, each where the file system has them. */
 function attributeFlags(place: string): string[] {
-  if (lacksAclSupport(mountOf(readMounts(), place)?.type)) return [];
-  return ['--acls', '--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
+  const hasLabels = holdsLabels(place);
+  if (lacksAclSupport(mountOf(readMounts(), place)?.type))
+    return hasLabels ? ['--xattrs', '--xattrs-include=security.selinux'] : [];
+  return ['--acls', '--xattrs', '--xattrs-include=*', ...(hasLabels ? [] : ['--xattrs-exclude=security.selinux'])];
 }
 
 function excluding(patterns: readonly string[]): string[] {

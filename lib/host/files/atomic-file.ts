@@ -8,6 +8,7 @@ import {
   lstatSync,
   mkdirSync,
   openSync,
+  readFileSync,
   realpathSync,
   renameSync,
   rmdirSync,
@@ -85,8 +86,10 @@ async function label(entry: string, path: string, model: string, { batch, copyOf
   }
 }
 
-function hasSelinux(): boolean {
-  return existsSync('/sys/fs/selinux/enforce');
+/** Whether the kernel has a policy, permissive or enforcing. Before one is loaded, every process has the context "kernel". */
+export function hasSelinux(): boolean {
+  if (!existsSync('/sys/fs/selinux/enforce')) return false;
+  return !tryCall(() => readFileSync('/proc/self/attr/current', 'utf8'))?.startsWith('kernel');
 }
 
 function entryAt(path: string): Stats | undefined {

@@ -257,7 +257,11 @@ export async function runOk(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<CommandResult> {
-  const result = await run(program, args, options);
+  return requireSuccess(program, await run(program, args, options));
+}
+
+/** @throws Failure as runOk. */
+export function requireSuccess(program: string, result: CommandResult): CommandResult {
   if (result.code === 0) return result;
   if (result.missing) throw notInstalledFailure(program);
   throw new Failure(result.timedOut ? 'command-timeout' : 'command-failed', failureText(result));

@@ -10,6 +10,11 @@ export function selfCommand(args: readonly string[]): string[] {
   return [...command, 'internal', ...args];
 }
 
+/** The same for a hook in xCAT. It starts the installed file even if that is a script, whose label takes it out of xcatd's SELinux domain. */
+export function commandForXcat(args: readonly string[]): string[] {
+  return [selfPath(), 'internal', ...args];
+}
+
 /** The file of this program: the executable, or the script that Node runs. What is installed beside it is found from here. */
 export function selfPath(): string {
   return command.at(-1) ?? process.execPath;

@@ -23,6 +23,8 @@ export interface Mount {
   readonly overlay?: string;
   /** An NFS mount on which a request fails after a timeout. */
   readonly isSoft?: true;
+  /** SELinux is on, and keeps a label for each file here. */
+  readonly hasLabels?: true;
 }
 
 let lastRead: readonly Mount[] | undefined;
@@ -72,6 +74,7 @@ export function parseMounts(text: string): Mount[] {
         ...(master && { master }),
         ...(type === 'overlay' && { overlay: options }),
         ...(isSoftNfs(type, options) && { isSoft: true }),
+        ...(/(^|,)seclabel(,|$)/.test(options) && { hasLabels: true }),
       };
     });
 }

@@ -1,12 +1,12 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy, rollbackCmd } from '../../findings/remedy';
-import { type SelinuxState, selinuxConfig } from '../../host/selinux';
 import { bytesText } from '../../host/storage/directory';
 import { packageName } from '../../xcat/distribution';
 import { type Check, check, takeoverCheck } from '../check';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { databaseTool, optionalTools, requiredTools, type Tool } from '../facts/tools';
 import type { Facts } from '../queries';
+import { selinuxCheck } from './selinux';
 
 /** systemd refuses to reload with less space free in /run (RELOAD_DISK_SPACE_MIN), and every start needs a reload. */
 const runBytes = 16 * 1024 * 1024;
@@ -105,17 +105,7 @@ export const hostChecks: readonly Check[] = [
       ? ok('its units and directories are known')
       : warning(assumptions, 'check that these are the units and directories of this node'),
   ),
-  takeoverCheck(
-    'selinux',
-    'SELinux is disabled or permissive',
-    (facts) => {
-      const state = valueOrSkip(facts.selinux);
-      const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
-      // On the active node, services-running tests what the services deliver. On a passive node they might fail to start.
-      return state.isEnforcing && facts.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
-    },
-    { notReadyIf: ['problem'] },
-  ),
+  selinuxCheck,
 ];
 
 /** Reports missing tools: as a problem if they are `needed`, else as a warning. */
@@ -131,24 +121,4 @@ export function toolFinding(
   const packages = [...new Set(missing.map(({ from }) => packageName(from)))];
   const advice = `install the package${packages.length > 1 ? 's' : ''} ${listText(packages)}`;
   return (needed ? problem : warning)(`not installed: ${evidence.join('; ')}`, advice);
-}
-
-const bootFindings = {
-  configuration: warning(`${selinuxConfig} makes SELinux enforcing at the next boot`, {
-    command: `sed -i 's/^SELINUX=.*/SELINUX=permissive/' ${selinuxConfig}`,
-  }),
-  kernel: warning("the kernel's command line makes SELinux enforcing at the next boot", {
-    command: 'grubby --update-kernel=ALL --remove-args=enforcing',
-  }),
-};
-
-/** xCAT has no SELinux policy, and the files on the shared directory have no labels that would let the services read them. */
-export function selinuxFinding(state: SelinuxState | undefined): Finding | undefined {
-  const { isEnforcing, atBoot } = state ?? {};
-  if (!isEnforcing && atBoot === undefined) return undefined;
-  return mergeFindings(
-    isEnforcing &&
-      warning('SELinux is enforcing, which can deny the services their shared files', { command: 'setenforce 0' }),
-    atBoot && bootFindings[atBoot],
-  );
 }

@@ -151,14 +151,16 @@ export const serviceSettingChecks: readonly Check[] = [
 ];
 
 /** Reports a web server that runs, but does not deliver a file that every compute node needs. */
-function bootScriptFinding({ bootScript, selinux }: Facts): Finding | undefined {
+function bootScriptFinding({ bootScript, selinuxMode }: Facts): Finding | undefined {
   if ('why' in bootScript) return bootScript.applies === false ? undefined : unknown(bootScript.why);
   const status = bootScript.known;
   if (status === undefined || status < 400) return undefined;
   const evidence = `the web server answers with status ${status} for ${bootScriptPath}`;
-  if (status === 403 && valueIfKnown(selinux)?.isEnforcing) {
-    const effect = 'nodes cannot boot; SELinux is enforcing, and is the likely cause';
-    return problem({ evidence, effect }, { command: 'setenforce 0' });
+  if (status === 403 && valueIfKnown(selinuxMode) === 'enforcing') {
+    const effect = 'nodes cannot boot; SELinux is enforcing, and may be the cause';
+    const advice =
+      "see the check selinux, and the web server's error log; the file needs a type such as public_content_t";
+    return problem({ evidence, effect }, advice);
   }
   // The server may refuse only this host.
   return warning(

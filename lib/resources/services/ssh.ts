@@ -17,7 +17,7 @@ import type { SavedState } from '../saved-state/saved-state';
 export const sshSocket = 'xcatha-ssh.socket';
 export const sshDirectory = '/etc/ssh/xcatha';
 /** Where that socket listens. */
-const socketPort = 10922;
+export const sshSocketPort = 10922;
 const table = 'xcatha_ssh';
 /** The environment of xcatha-ssh@.service, in `sshDirectory`. */
 const settingsName = 'settings';
@@ -128,7 +128,7 @@ export function sshNftRules(addresses: readonly string[], sshd: SshdSettings): s
   const rules = addresses.flatMap((address) => {
     const [family, loopback] = ipFamily(address) === 6 ? ['ip6', '[::1]'] : ['ip', '127.0.0.1'];
     // A passive node may be routing the packet to the active one.
-    const action = `fib daddr type local tproxy ${family} to ${loopback}:${socketPort}`;
+    const action = `fib daddr type local tproxy ${family} to ${loopback}:${sshSocketPort}`;
     return sshPortsAt(address, sshd).map((port) => `${family} daddr ${address} tcp dport ${port} ${action}`);
   });
   return [

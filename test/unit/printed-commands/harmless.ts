@@ -63,7 +63,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   'It changes one setting, which is right on every host and at any time': {
     'lib/inspection/rules/netmask.ts': ['chdef -t network -o'],
     'lib/commands/backup/restore/local-files.ts': ['chown -R … …'],
-    'lib/inspection/rules/host.ts': ["sed -i 's/^SELINUX=", '--remove-args=enforcing'],
   },
   "It writes a file that is xcatha's own, or new": {
     'lib/inspection/rules/vip.ts': ["\\n' > …"],

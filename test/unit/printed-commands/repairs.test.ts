@@ -3,7 +3,6 @@ import { chmodSync, existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { exitReasonFinding } from '../../../lib/inspection/rules/group-state';
-import { selinuxFinding } from '../../../lib/inspection/rules/host';
 import { accessFindings } from '../../../lib/inspection/rules/storage';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { parseReason, reasonWithIndex } from '../../../lib/ocf/problem-list';
@@ -83,13 +82,6 @@ test('the commands for a wrong host name rename a node only while it keeps its r
     hosts.activate('mn2');
     t.strictSame(hosts.paste(host, command), refusal, 'after a takeover');
   }
-});
-
-test('the command for an enforcing SELinux makes it permissive', async (t) => {
-  const hosts = new Hosts(t);
-  hosts.standIn('setenforce', 'echo "$@"');
-  const [command] = printedCommands(selinuxFinding({ isEnforcing: true }));
-  t.strictSame(hosts.paste('mn1', command), { status: 0, output: '0\n' });
 });
 
 test('the commands for the mode of the shared directory correct it, whatever its name', async (t) => {

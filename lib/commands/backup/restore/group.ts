@@ -32,7 +32,14 @@ const ownIds = /^xcat-(vip|shareddata|db|services|network|disk|ping|unit)\b|^(fs
 export type GroupContext = RunContext & Pick<SetupContext, 'registered'>;
 
 /** The steps that come before the first change of the data. */
-const earlySteps: readonly StepId[] = ['drbd', 'hosts-entry', 'restore-disk', 'stop-group', 'set-aside'];
+const earlySteps: readonly StepId[] = [
+  'selinux-policy',
+  'drbd',
+  'hosts-entry',
+  'restore-disk',
+  'stop-group',
+  'set-aside',
+];
 
 /** Whether the journal has any other step, which a rollback has then failed to undo. */
 export function hasDataSteps(): boolean {

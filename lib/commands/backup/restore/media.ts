@@ -1,5 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { existsOnStorage, makeParents, moveTree } from '../../../changes/transfer/file-operations';
+import { rsyncCopyFlags, runCopyOk } from '../../../changes/transfer/rsync';
 import { type Finding, warning } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import { tarTimeoutMs } from '../../../host/files/archive';
@@ -169,10 +170,13 @@ export async function restoreMedia(
       if (!(await existsOnStorage(directory, staging + path))) continue;
       await makeParents(path, directory);
       if (partly.includes(path)) {
-        await runOk('rsync', ['-aHS', '--modify-window=-1', `${staging}${path}/`, directory + path], {
-          timeoutMs: tarTimeoutMs,
-          stop,
-        });
+        await runCopyOk(
+          [...rsyncCopyFlags([directory]), '--modify-window=-1', `${staging}${path}/`, directory + path],
+          {
+            timeoutMs: tarTimeoutMs,
+            stop,
+          },
+        );
       } else {
         await replaceWithStaged(path, directory, staging);
       }

@@ -21,6 +21,7 @@ import { Deadline } from '../../../ocf/deadline';
 import type { DataAside } from '../../../options';
 import { acceptCopy } from '../../../resources/shared-data/generation';
 import { dataSetInUse } from '../../../xcat/attached-data';
+import { relabel } from '../../../xcat/labels';
 import { recordsDirectory } from '../../../xcat/layout';
 import { type GroupContext, hasDataSteps, isGroupStopped } from './group';
 
@@ -104,6 +105,8 @@ export const putBackStep: Step<DataAside, GroupContext> = {
     if (!earlier) return;
     await note(earlier);
     await putBack(earlier, warn);
+    const trees = earlier.paths.filter((path) => path !== records).map((path) => directory + path);
+    await relabel(trees, warn);
     await acceptCopy(directory, Deadline.in(fileOperationMs));
   },
 

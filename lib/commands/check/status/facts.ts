@@ -17,6 +17,7 @@ import { savedOrLocalSite } from '../../../inspection/facts/local-xcat';
 import { requireXcatd } from '../../../inspection/facts/xcat';
 import { settingsOrSkip } from '../../../inspection/preconditions';
 import { type FactQueries, factQueries } from '../../../inspection/queries';
+import { selinuxFaults } from '../../../inspection/rules/selinux';
 import { Deadline } from '../../../ocf/deadline';
 import { tryCall } from '../../../ocf/failure';
 import { verdictFactQueries } from '../../../readiness/check';
@@ -85,6 +86,8 @@ export interface StatusFacts extends Results<ReturnType<typeof commonQueries>> {
   readonly imagesToPack?: Fact<readonly string[]>;
   /** What an interrupted packimage has left. Only the active node knows. */
   readonly abandonedMarkers?: Fact<readonly AbandonedMarker[]>;
+  /** What this host and the shared data lack for SELinux. */
+  readonly selinuxFaults?: readonly Finding[];
   /** The cluster's log on this node. */
   readonly log: ClusterLog;
   /** How the group last came to each node, as that node has published it. */
@@ -129,6 +132,10 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
     abandonedMarkers: fact(async () => {
       const directory = valueIfKnown(await storage())?.manifest && dataSetInUse()?.directory;
       return directory ? abandonedMarkers(copiedFileTables(), directory, deadline.within(backupRecordMs)) : [];
+    }),
+    selinuxFaults: once(async () => {
+      const { selinuxMode, hostPolicy, sharedLabels } = site;
+      return selinuxFaults(await runQueries({ selinuxMode, hostPolicy, sharedLabels }));
     }),
     log,
     moves: once(async () => valueIfKnown(await cluster()) && publishedMoves(deadline)),

@@ -59,6 +59,7 @@ export function statusNotes(found: StatusFacts): Note[] {
     ...(cluster ? clusterNotes(cluster, found) : []),
     ...((found.sources && valueIfKnown(found.sources)) ?? []),
     ...(found.ownWrites ?? []),
+    ...(found.selinuxFaults ?? []),
     ...[(found.outdatedFiles && valueIfKnown(found.outdatedFiles)) ?? []].flat(),
     ...unpackedImageFindings((found.imagesToPack && valueIfKnown(found.imagesToPack)) ?? []),
     ...((found.abandonedMarkers && valueIfKnown(found.abandonedMarkers)) ?? []).map(abandonedMarkerFinding),

@@ -9,12 +9,14 @@ import { type FileSystemRequest, parseFileSystem } from '../../../cluster/config
 import { deviceToGuard } from '../../../cluster/state/disk';
 import { readClusterStatus } from '../../../cluster/state/status';
 import { shortListText } from '../../../findings/finding';
+import { servedTrees } from '../../../inspection/facts/selinux';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import type { SetupOptions } from '../../../options';
 import { queryCib, runToolOk, thisNode, waitForIdleCluster } from '../../../pacemaker/access';
 import { findResource, nvpairValues } from '../../../pacemaker/cib';
 import { askAboutNewDisk } from '../../../readiness/new-disk';
 import { updateGuard } from '../../../resources/shared-data/disk-guard';
+import { relabel } from '../../../xcat/labels';
 import { isSetUp } from '../../../xcat/records/local-data-set';
 import { putNodeRecord } from '../node-records';
 import type { PreparedSetup } from '../setup';
@@ -137,6 +139,7 @@ async function changeDisk(change: DiskChange, awaitRequests: RequestWait, io: St
   if ((await nodesRunning(filesystemId)).includes(context.node)) {
     for (const record of context.records)
       await putNodeRecord(context.directory, record.node, { ...record, filesystem: wanted });
+    await relabel(servedTrees(context.directory, context.attachments), io.warn);
   }
   // A node updates its guard before it answers.
   io.progress(`waiting until ${others.join(', ')} guards ${wanted.device}`);

@@ -15,6 +15,8 @@ import { readClusterStatus } from '../../../cluster/state/status';
 import { shortListText } from '../../../findings/finding';
 import { entryExists } from '../../../host/files/paths';
 import { runFiles } from '../../../host/run-state';
+import { hidesLabels } from '../../../host/selinux/file-systems';
+import { selinuxMode } from '../../../host/selinux/mode';
 import { blockDevice, isMountOf } from '../../../host/storage/block-device';
 import { freeSpace, type TreeSize } from '../../../host/storage/directory';
 import { readFileSystemIdentity } from '../../../host/storage/file-system-identity';
@@ -22,6 +24,7 @@ import { readMounts } from '../../../host/storage/mounts';
 import { isPseudo, mountsBelow, mountText } from '../../../host/storage/submounts';
 import { trackWait } from '../../../host/waiting';
 import { mountProblems } from '../../../inspection/rules/mounts';
+import { storageWithoutLabelsFinding } from '../../../inspection/rules/selinux';
 import { restartObstacles } from '../../../inspection/rules/takeover-obstacles';
 import { Deadline } from '../../../ocf/deadline';
 import { localTimeText } from '../../../pacemaker/time';
@@ -57,6 +60,7 @@ export async function examineNewDisk(
 ): Promise<DiskChange> {
   const { node, directory, records, stop } = context;
   const others = records.map((record) => record.node).filter((name) => name !== node);
+  if (hidesLabels(wanted.options) && selinuxMode() === 'enforcing') refuse(storageWithoutLabelsFinding(wanted.device));
   await requireRestartable(others);
   const { device, uuid } = await identifyDisk(wanted, node);
   const disk = { directory, device: wanted.device, fstype: wanted.type, uuid, bytes: device.bytes };

@@ -181,7 +181,7 @@ export const copyDataStep: Step<DataUndo> = {
     ];
     const problems = checkResults.filter((problem) => problem !== undefined);
     if (problems.length > 0) return StepPlan.impossible(...problems);
-    const flags = [...rsyncCopyFlags(directory), '--delete'].map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
+    const flags = [...rsyncCopyFlags([directory]), '--delete'].map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
     const running = runningServices(context.database);
     const writing = servicesWritingTo(attachmentPaths(context), await localSiteTable()).flatMap(unitsOf);
     const plan = StepPlan.todo(

@@ -42,6 +42,7 @@ import { findRecordsToHosts } from '../../../resources/services/dns/host-records
 import type { ServiceInstance } from '../../../resources/services/selection';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import type { SiteTable } from '../../../xcat/client';
+import { relabel } from '../../../xcat/labels';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
 import type { DataUndo } from './data';
 
@@ -195,6 +196,7 @@ async function copyDirectories(places: readonly SharedPath[], deadline: Deadline
   for (const place of places) {
     await makeParents(place.source.slice(directory.length), directory);
     await copyToShared(place, directory, deadline);
+    await relabel([place.source], work.warn, work.stop);
   }
 }
 

@@ -1,4 +1,6 @@
 import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { hasSelinux } from '../../../host/files/atomic-file';
 import { changeStamp } from '../../../host/files/fingerprint';
 import { leadsIntoAny } from '../../../host/files/path-lookup';
 import { hostsFile } from '../../../host/names/hosts-file';
@@ -44,6 +46,12 @@ export function watchedFiles(): string[] {
   ].filter((path) => !leadsIntoAny(path, shared));
 }
 
+/** SELinux would let systemd watch root's public keys only if it could read the private ones too. So it watches their directory. */
+function watchedPlaces(): string[] {
+  const placeOf = (path: string) => (rootPublicKeyPaths.includes(path) && hasSelinux() ? dirname(path) : path);
+  return [...new Set(watchedFiles().map(placeOf))];
+}
+
 /** The attached paths, the shared directories, and the file systems that hold those. */
 export function sharedPlaces(): string[] {
   const directories = attachedDataSets().map(({ directory }) => directory);
@@ -53,7 +61,7 @@ export function sharedPlaces(): string[] {
 
 /** Records no stamps: a file may have changed since the start saved it, so the first deep monitor requests a save. Throws system errors. */
 export async function startWatching(deadline: Deadline): Promise<void> {
-  const files = watchedFiles();
+  const files = watchedPlaces();
   const instances = files
     .filter((path) => path !== hostsFile)
     .map((path): Trigger => `xcatha-carry@${escapeUnitPath(path)}.path`);
@@ -75,7 +83,7 @@ function isSavingHere(): boolean {
 
 /** Whether the active node lacks a file's unit: an earlier release has started the resource, or site.bindconf has changed. */
 export function hasOutdatedWatches(): boolean {
-  return isSavingHere() && JSON.stringify(loadState(runRecords.watchedFiles)) !== JSON.stringify(watchedFiles());
+  return isSavingHere() && JSON.stringify(loadState(runRecords.watchedFiles)) !== JSON.stringify(watchedPlaces());
 }
 
 /** Starts the missing units. A running path unit takes its new definition from the reload. @throws Failure as runOk; system errors. */

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { installFile, removeDropIn } from '../../../host/files/atomic-file';
 import { readLocalFile } from '../../../host/files/local-file';
 import { withSettings } from '../../../host/programs/perl';
-import { selfCommand } from '../../../host/programs/self';
+import { commandForXcat } from '../../../host/programs/self';
 import { tryCall } from '../../../ocf/failure';
 import { xcatDirectories } from '../../../xcat/directories';
 import keaHook from './kea-hook.pm';
@@ -17,7 +17,7 @@ const moduleDirectory = `${xcatDirectories.perl.path}/xCAT`;
 export const keaHookFile = `${moduleDirectory}/DHCP/Backend/Kea.pmc`;
 
 function hookText(): string {
-  return withSettings(keaHook, { correct: selfCommand(['new-kea-file']) });
+  return withSettings(keaHook, { correct: commandForXcat(['new-kea-file']) });
 }
 
 /** Throws system errors. */

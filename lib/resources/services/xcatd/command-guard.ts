@@ -4,7 +4,7 @@ import { removeFile, replaceFile } from '../../../host/files/atomic-file';
 import { readLocalFile } from '../../../host/files/local-file';
 import { withSettings } from '../../../host/programs/perl';
 import { callerVariable } from '../../../host/programs/run';
-import { selfCommand } from '../../../host/programs/self';
+import { commandForXcat } from '../../../host/programs/self';
 import { runRecords, runStateDirectory } from '../../../host/run-state';
 import { commandsWith } from '../../../xcat/commands';
 import { xcatDirectories } from '../../../xcat/directories';
@@ -45,7 +45,7 @@ export function guardModuleText(ask: readonly string[]): string {
 /** The guard's files that are missing or outdated, with their text. Throws system errors. */
 export function outdatedGuardFiles(): { readonly file: string; readonly text: string }[] {
   return [
-    { file: moduleFile, text: guardModuleText(selfCommand(['guard'])) },
+    { file: moduleFile, text: guardModuleText(commandForXcat(['guard'])) },
     { file: clientFile, text: guardedClient },
   ].filter(({ file, text }) => existsSync(dirname(file)) && readLocalFile(file) !== text);
 }

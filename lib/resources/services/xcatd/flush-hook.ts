@@ -5,7 +5,7 @@ import { readLocalFile } from '../../../host/files/local-file';
 import { withSettings } from '../../../host/programs/perl';
 import { openFiles } from '../../../host/programs/processes';
 import { runOk } from '../../../host/programs/run';
-import { selfCommand } from '../../../host/programs/self';
+import { commandForXcat } from '../../../host/programs/self';
 import { runFiles } from '../../../host/run-state';
 import type { Deadline } from '../../../ocf/deadline';
 import { commandsWith } from '../../../xcat/commands';
@@ -61,8 +61,8 @@ export function flushHookText(
 /** An xcatd that starts afterwards loads it. @throws as runOk; system errors. */
 export async function installFlushHook(refused: readonly string[], deadline: Deadline): Promise<void> {
   const text = flushHookText({
-    flush: selfCommand(['flush', '--once']),
-    updateHosts: selfCommand(['update-hosts']),
+    flush: commandForXcat(['flush', '--once']),
+    updateHosts: commandForXcat(['update-hosts']),
     refused,
   });
   if (readLocalFile(flushHookFile) === text) return;

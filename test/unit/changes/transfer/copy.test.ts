@@ -20,8 +20,8 @@ test('ACLs and extended attributes are copied, except to NFS, where they would f
 2 1 0:42 / /nfs rw - nfs4 filer:/xcat rw
 3 1 8:2 / /disk rw - xfs /dev/sdb rw
 `);
-  t.ok(rsyncCopyFlags('/disk/xcat/install', mounts).includes('-AX'));
-  t.notOk(rsyncCopyFlags('/nfs/xcat/install', mounts).includes('-AX'));
+  t.ok(rsyncCopyFlags(['/install', '/disk/xcat/install'], mounts).includes('-AX'));
+  t.notOk(rsyncCopyFlags(['/install', '/nfs/xcat/install'], mounts).includes('-AX'));
 });
 
 const io = { progress: () => {}, stop: new AbortController().signal };

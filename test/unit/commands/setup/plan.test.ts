@@ -10,6 +10,7 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
     setupPlan.map((step) => step.id),
     [
       ...[
+        'selinux-policy',
         'drbd',
         'hosts-entry',
         'vip-free',
@@ -18,6 +19,7 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
         'data',
         'units',
         'shares',
+        'selinux-labels',
         'links',
         'extra-vips',
         'attributes',
@@ -64,6 +66,7 @@ test('a removal reverses the set-up, and leaves the data set as its last step', 
       'remove-drbd',
       'other-disk-guards',
       'keep-hostname',
+      'selinux-policy',
       'leave',
     ],
   );
@@ -72,6 +75,7 @@ test('a removal reverses the set-up, and leaves the data set as its last step', 
 test('every step that changes something has an undo, changes only the copy, or corrects the running pair', async (t) => {
   const without = setupPlan.filter((step) => step.run && !step.undo).map((step) => step.id);
   t.same(without, [
+    'selinux-labels',
     'database',
     'deactivate',
     'admission',

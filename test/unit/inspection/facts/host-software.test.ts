@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { test } from 'tap';
 import { autoUpgradedPackages, rpmFiles } from '../../../../lib/host/packages';
-import { selinuxState } from '../../../../lib/host/selinux';
+import { selinuxMode } from '../../../../lib/host/selinux/mode';
 import { missingKeaDdns } from '../../../../lib/inspection/facts/services';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
@@ -21,19 +21,20 @@ const soon = () => Deadline.in(60_000);
 test('the SELinux mode is determined for now and for the next boot', async (t) => {
   const enforce = '/sys/fs/selinux/enforce';
   const config = '/etc/selinux/config';
-  const cases: readonly [files: Record<string, string>, isEnforcing: boolean, atBoot?: string][] = [
-    [{}, false],
-    [{ [config]: 'SELINUX=enforcing\n' }, false],
-    [{ [enforce]: '1', [config]: 'SELINUX=disabled\n' }, true],
-    [{ [enforce]: '0', [config]: '# SELINUX=enforcing\nSELINUX=permissive\nSELINUXTYPE=targeted\n' }, false],
-    [{ [enforce]: '0', [config]: 'SELINUX=Enforcing\r\n' }, false, 'configuration'],
-    [{ [enforce]: '0', [config]: 'SELINUX=enforcing\n', '/proc/cmdline': 'ro enforcing=0\n' }, false],
-    [{ [enforce]: '1', [config]: 'SELINUX=permissive\n', '/proc/cmdline': 'enforcing=1 ro\n' }, true, 'kernel'],
-  ];
-  for (const [index, [files, isEnforcing, atBoot]] of cases.entries()) {
-    await t.test(`case ${index} is ${isEnforcing ? 'enforcing' : 'not enforcing'} now`, async (t) => {
+  const cases = [
+    [{}, 'disabled'],
+    [{ [config]: 'SELINUX=enforcing\n' }, 'disabled'],
+    [{ [enforce]: '0', [config]: 'SELINUX=disabled\n', '/proc/self/attr/current': 'kernel\0' }, 'disabled'],
+    [{ [enforce]: '1', [config]: 'SELINUX=disabled\n' }, 'enforcing'],
+    [{ [enforce]: '0', [config]: '# SELINUX=enforcing\nSELINUX=permissive\nSELINUXTYPE=targeted\n' }, 'permissive'],
+    [{ [enforce]: '0', [config]: 'SELINUX=Enforcing\r\n' }, 'enforcing at boot'],
+    [{ [enforce]: '0', [config]: 'SELINUX=enforcing\n', '/proc/cmdline': 'ro enforcing=0\n' }, 'permissive'],
+    [{ [enforce]: '0', [config]: 'SELINUX=permissive\n', '/proc/cmdline': 'enforcing=1 ro\n' }, 'enforcing at boot'],
+  ] as const;
+  for (const [index, [files, mode]] of cases.entries()) {
+    await t.test(`case ${index} is ${mode}`, async (t) => {
       machine(t, { files });
-      t.strictSame(selinuxState(), { isEnforcing, atBoot });
+      t.equal(selinuxMode(), mode);
     });
   }
 });

@@ -8,12 +8,23 @@ const warning = (id: string, evidence: RegExp, look: Defect['look'], more: Parti
 
 const dns = { protocol: 'udp', port: 53, service: 'named' } as const;
 const conflict = () => ({ hostsConflicts: { known: [{ name: 'nas', own: '10.88.0.72', saved: '10.88.0.82' }] } });
-const enforcing = () => ({ selinux: { known: { isEnforcing: true, atBoot: undefined } } });
+const selinux =
+  (mode: string, host = {}, shared = {}) =>
+  () => ({
+    selinuxMode: { known: mode },
+    hostPolicy: { known: { hasModule: true, hasEquivalence: true, mislabelled: [], ...host } },
+    sharedLabels: { known: { areHeld: true, mislabelled: [], ...shared } },
+  });
+const selinuxProblem = (evidence: RegExp, look: Defect['look'], more: Partial<Defect> = {}) =>
+  warning('selinux', evidence, look, { state: 'problem', ...more });
 
 export const hostSoftwareDefects: readonly Defect[] = [
-  warning('selinux', /is enforcing/, enforcing),
-  { id: 'selinux', state: 'problem', evidence: /is enforcing/, on: 'passive', look: enforcing },
-  warning('selinux', /config makes/, () => ({ selinux: { known: { isEnforcing: false, atBoot: 'configuration' } } })),
+  selinuxProblem(/is enforcing, and the policy lacks .* module/, selinux('enforcing', { hasModule: false })),
+  selinuxProblem(/at boot, .* equivalence/, selinux('enforcing at boot', { hasEquivalence: false }), { on: 'passive' }),
+  selinuxProblem(/wrong on \/usr\/lib\/xcatha/, selinux('enforcing', { mislabelled: ['/usr/lib/xcatha'] })),
+  selinuxProblem(/wrong on \/shared\/install/, selinux('enforcing', {}, { mislabelled: ['/shared/install'] })),
+  selinuxProblem(/cannot hold SELinux labels/, selinux('enforcing', {}, { areHeld: false })),
+  warning('selinux', /is permissive, and the policy lacks/, selinux('permissive', { hasModule: false })),
   warning('vip-kept', /eth0 has no Keep/, () => ({ networkdLinks: { known: [{ ...networkdLink, keeps: false }] } })),
   warning('names-resolver', /by netconfig/, () => ({ resolverObstacle: { known: { keeper: 'netconfig' } } }), {
     on: 'passive',

@@ -1,0 +1,115 @@
+import { isNewHost } from '../../../changes/runner/membership';
+import { type RemovalStep, type SetupContext, type Step, type StepIo, StepPlan } from '../../../changes/runner/step';
+import { shortListText } from '../../../findings/finding';
+import { hasSelinux } from '../../../host/files/atomic-file';
+import {
+  addEquivalences,
+  equivalenceFile,
+  hasEquivalences,
+  missingEquivalences,
+  removeEquivalences,
+} from '../../../host/selinux/equivalence';
+import { hidesLabels, holdsLabels } from '../../../host/selinux/file-systems';
+import { selinuxMode } from '../../../host/selinux/mode';
+import { hostPolicy, servedTrees, sharedLabels } from '../../../inspection/facts/selinux';
+import { isOrWillBeEnforcing, storageWithoutLabelsFinding } from '../../../inspection/rules/selinux';
+import { Deadline } from '../../../ocf/deadline';
+import {
+  forgetModule,
+  installModule,
+  isModuleCurrent,
+  moduleName,
+  pathsLabelledByModule,
+  removeModule,
+  wasModuleInstalled,
+} from '../../../resources/services/policy-module';
+import { relabel } from '../../../xcat/labels';
+
+// These steps run on a permissive host too, so that the site can make it enforcing at any time.
+
+const searchMs = 60_000;
+
+interface PolicyMemo {
+  readonly directory: string;
+  /** No earlier set-up has installed the module, so a rollback removes it. */
+  readonly isNew: boolean;
+}
+
+export const selinuxPolicyStep: Step<PolicyMemo> = {
+  id: 'selinux-policy',
+  name: 'the SELinux module',
+  title: () => "the SELinux policy has xcatha's module",
+  applies: hasSelinux,
+
+  async check(context) {
+    const { directory } = context;
+    const mode = selinuxMode();
+    const faults = isOrWillBeEnforcing(mode) && lacksLabels(context) ? [storageWithoutLabelsFinding(directory)] : [];
+    // A host that is set up must still be able to change its storage.
+    if (faults.length > 0 && mode === 'enforcing' && isNewHost(context)) return StepPlan.impossible(...faults);
+    const { hasModule, hasEquivalence, mislabelled } = await hostPolicy(directory);
+    const plan = [
+      ...(hasModule ? [] : [`install the policy module ${moduleName}`]),
+      ...(hasEquivalence ? [] : [`label the paths in ${directory} like those in /, by a rule in ${equivalenceFile()}`]),
+      ...(hasModule && mislabelled.length === 0 ? [] : [`relabel ${pathsLabelledByModule().join(' and ')}`]),
+    ];
+    return { ...StepPlan.todoOr(plan, StepPlan.done('it is installed')), warnings: faults };
+  },
+
+  async run({ context: { directory }, memo, note, progress, warn, stop }) {
+    await note(memo ?? { directory, isNew: !wasModuleInstalled() });
+    progress('semodule is building the policy');
+    if (!isModuleCurrent()) await installModule();
+    if (missingEquivalences(directory).length > 0) await addEquivalences(directory);
+    await relabel(pathsLabelledByModule(), warn, stop);
+  },
+
+  async undo({ memo, warn }) {
+    if (memo.isNew) await removePolicy(memo.directory, warn);
+  },
+};
+
+/** A host to which the active node relays the shared directory does not see the storage, but mounts it with the same options. */
+function lacksLabels({ directory, filesystem, relayed }: SetupContext): boolean {
+  return hidesLabels(filesystem?.options) || (!relayed && !holdsLabels(directory));
+}
+
+export const selinuxLabelsStep: Step = {
+  id: 'selinux-labels',
+  name: 'the SELinux labels',
+  title: ({ directory }) => `the data in ${directory} has its SELinux labels`,
+  applies: (context) => hasSelinux() && !context.relayed && !lacksLabels(context),
+
+  async check({ directory, attachments, manifest, newShares, options }) {
+    const getsData = !manifest || options.restore !== undefined || newShares.length > 0;
+    if (getsData || missingEquivalences(directory).length > 0)
+      return StepPlan.todo('relabel the files that need it, but none in the root of an image');
+    const { mislabelled } = await sharedLabels(directory, attachments, Deadline.in(searchMs));
+    if (mislabelled.length === 0) return StepPlan.done('they are set');
+    return StepPlan.todo(`relabel the files that need it, such as ${shortListText(mislabelled, 3)}`);
+  },
+
+  run: ({ context: { directory, attachments }, warn, stop }) =>
+    relabel(servedTrees(directory, attachments), warn, stop),
+};
+
+export const removeSelinuxPolicyStep: RemovalStep = {
+  id: 'selinux-policy',
+  title: () => "the SELinux policy no longer has xcatha's module",
+  applies: wasModuleInstalled,
+
+  check: async ({ directory }) =>
+    StepPlan.todo(
+      `remove the policy module ${moduleName}`,
+      ...(hasEquivalences(directory) ? [`remove the rule for ${directory} from ${equivalenceFile()}`] : []),
+    ),
+
+  run: ({ context, warn }) => removePolicy(context.directory, warn),
+};
+
+async function removePolicy(directory: string, warn: StepIo['warn']): Promise<void> {
+  await removeEquivalences(directory);
+  await removeModule();
+  await relabel(pathsLabelledByModule(), warn);
+  forgetModule();
+}
