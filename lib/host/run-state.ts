@@ -102,6 +102,8 @@ export const runRecords = {
   // The files that xCAT reads, and the accounts.
   /** What the last process that has settled them leaves for the next. */
   hostFilesLastRun: record('host-files'),
+  /** The run that still waits for a file outside the shared storage. */
+  hostFilesStuckRun: record('host-files-stuck-run'),
   /** What could not be settled. It exists only while something is wrong, so that xcatd need not ask otherwise. */
   unsettledFiles: record('unsettled-files'),
   /** A cache of each local file's version. */

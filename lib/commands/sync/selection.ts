@@ -6,13 +6,7 @@ import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
 import { tryCall } from '../../ocf/failure';
-import {
-  globMatcher,
-  ignoreFile,
-  isOnHostOnlyList,
-  ownConfigPaths,
-  serviceConfigPaths,
-} from '../../readiness/comparison/compared-paths';
+import { ignoreFile, isCopiedOnlyByName, isOnHostOnlyList } from '../../readiness/comparison/compared-paths';
 import { comparisons, runComparisons } from '../../readiness/comparison/comparisons';
 import { nameText } from '../../readiness/comparison/file-findings';
 import { nonCopyRemedy } from '../../readiness/comparison/file-remedies';
@@ -142,11 +136,8 @@ function entryOf({ sections }: HostListing, name: string) {
   return fileSections.map((section) => sections[section].files[name]).find(Boolean);
 }
 
-const isOwnConfig = globMatcher(ownConfigPaths);
-const isServiceConfig = globMatcher(serviceConfigPaths);
-
 function adviceAgainst(name: string, pair: Pair): string | undefined {
-  if (isOwnConfig(name) && !isServiceConfig(name))
+  if (isCopiedOnlyByName(name))
     return 'a mistake in it could cost both hosts their logins, storage or cluster: name it only if it is meant to be the same';
   return nonCopyRemedy(pair, { name, here: entryOf(pair.own, name), there: entryOf(pair.other, name) });
 }

@@ -160,6 +160,7 @@ export class Fingerprinter {
     const aboveChildren = [...above, path];
     for (const child of namesIn(path)) {
       const entry = { name: `${name}/${child}`, path: `${path}/${child}`, above: aboveChildren, isLinked };
+      if (entry.path !== entry.name && isBelow(entry.path, this.limits.skipped)) continue;
       this.tryToAdd(entry.name, gathered, () => this.addEntry(entry, gathered));
     }
   }

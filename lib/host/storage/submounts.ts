@@ -11,6 +11,20 @@ export function isPseudo({ type }: Mount): boolean {
   return pseudoTypes.has(type);
 }
 
+/** File systems that the kernel itself keeps on a disk or in an image. */
+const localTypes =
+  /^(ext[234]|xfs|btrfs|zfs|bcachefs|f2fs|jfs|reiserfs|nilfs2|vfat|msdos|exfat|ntfs3|iso9660|udf|squashfs|erofs)$/;
+
+/** Whether a file system is known to be this host's own. Any other may wait for a server or a process that does not answer. */
+export function isKnownLocal(mount: Mount, mounts: readonly Mount[]): boolean {
+  return localTypes.test(mount.type) || isPseudo(mount) || mount.device === mountAt(mounts, '/')?.device;
+}
+
+/** The mount points of all other file systems, which are not searched. */
+export function remoteMountPoints(mounts: readonly Mount[] = readMounts()): string[] {
+  return mounts.filter((mount) => !isKnownLocal(mount, mounts)).map(({ mountPoint }) => mountPoint);
+}
+
 /** What is mounted below a directory. Mounts that a later mount at or above the directory covers are left out. */
 export function mountsBelow(mounts: readonly Mount[], directory: string): Mount[] {
   const home = mountOf(mounts, directory);

@@ -5,15 +5,9 @@ import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import {
-  isNetworkMount,
-  localOnlyFs,
-  type Mount,
-  mountOf,
-  readMounts,
-  resolveSymlinks,
-} from '../../host/storage/mounts';
+import { localOnlyFs, type Mount, mountOf, readMounts, resolveSymlinks } from '../../host/storage/mounts';
 import { sharedStorage } from '../../host/storage/storage';
+import { isKnownLocal } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import type { Cib } from '../../pacemaker/cib';
@@ -219,7 +213,7 @@ function servedTrees(places: readonly ConfiguredPath[], { paths }: SharedData): 
 
 function isOnOtherStorage(path: string, { directory, cib }: SharedData, mounts: readonly Mount[]): boolean {
   const mount = mountOf(mounts, path);
-  if (isNetworkMount(mount) || mount?.type === 'autofs') return true;
+  if (mount && !isKnownLocal(mount, mounts)) return true;
   const isBeside = mount?.device === mountOf(mounts, directory)?.device && localOnlyFs(mounts, path) === undefined;
   return isBeside || (cib !== undefined && filesystemIdChains(cib, path).length > 0);
 }

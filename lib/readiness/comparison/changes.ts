@@ -1,7 +1,8 @@
 import { statSync } from 'node:fs';
 import { uptimeSeconds } from '../../host/clock';
-import { pruneArguments } from '../../host/files/find';
+import { pruneArguments, searchesAroundMounts } from '../../host/files/find';
 import { listDir, readLocalFile } from '../../host/files/local-file';
+import { realPath } from '../../host/files/path-lookup';
 import { isBelow, outermostPaths } from '../../host/files/paths';
 import { withoutProbeTable } from '../../host/network/firewall-probe';
 import { interfaceNames, linkState } from '../../host/network/interfaces';
@@ -94,10 +95,14 @@ async function searchTrees(
   const after = (ms: number) => ['-newerct', `@${ms / 1000}`];
   // After the clock was set back, a file would be newer at every search.
   const isNewer = [...after(last.searchedAt - clockSlackMs), '!', ...after(searchedAt + lookMs)];
-  const words = ['-H', ...trees, ...pruneArguments(skipped), ...isNewer, '-print', '-quit'];
-  const { stdout } = await run('find', words, { deadline, timeoutMs: lookMs });
-
-  return { searchedAt, changedAt: stdout === '' ? last.changedAt : searchedAt };
+  const places = trees.flatMap((tree) => tryCall(() => realPath(tree, '/', skipped)) ?? []);
+  const limit = deadline.within(lookMs);
+  for (const search of searchesAroundMounts(places, skipped)) {
+    const words = [...search.trees, ...search.options, ...pruneArguments(skipped), ...isNewer, '-print', '-quit'];
+    const { stdout } = await run('find', words, { deadline: limit, timeoutMs: lookMs });
+    if (stdout !== '') return { searchedAt, changedAt: searchedAt };
+  }
+  return { searchedAt, changedAt: last.changedAt };
 }
 
 function withoutWildcards(pattern: string): string {

@@ -29,12 +29,37 @@ export const serviceConfigPaths = inEtc(
   `${serviceFiles} ${serviceDirectories} httpd/conf apache2/*.conf profile.d/xcat.*`,
 );
 
+/** In a home directory, without their dot. */
+export const loginNamesInHome =
+  'ssh k5login rhosts shosts profile bash_profile bash_login bash_logout bashrc bash_aliases cshrc tcshrc login zshenv zshrc zprofile zlogin'.split(
+    ' ',
+  );
+
+/** What decides who can log in or become root, and what runs in each login or each program. */
+export const loginPaths = [
+  // Becoming root.
+  ...inEtc('sudoers* sudo.conf sudo-ldap.conf doas.conf suauth polkit-1 dbus-1'),
+  // Authentication, and where accounts come from.
+  ...inEtc(`pam.d pam.conf pam_*.conf security authselect login.defs securetty shells nologin nsswitch.conf netgroup sssd nslcd.conf
+    nscd.conf ldap.conf libnss-ldap.conf ldap/ldap.conf openldap/ldap.conf krb5.conf krb5.conf.d yp.conf ipa samba/smb.conf userdb systemd/logind.conf*`),
+  // Access over the network.
+  ...inEtc(`ssh systemd/system/ssh* hosts.allow hosts.deny hosts.equiv crypto-policies nftables* iptables ufw sysconfig/nftables.conf
+    sysconfig/ip*tables`),
+  // What a shell reads when it starts.
+  ...inEtc(`environment environment.d profile profile.d profile.local bashrc bash.bashrc bash.bash_logout bash_completion bash_completion.d
+    csh.* csh zsh zshenv zshrc zprofile zlogin zlogout kshrc fish`),
+  ...loginNamesInHome.map((name) => `/root/.${name}`),
+  // What every program loads, and what may forbid it to run.
+  ...inEtc('ld.so.* selinux apparmor.d fapolicyd'),
+  ...['/lib/security', '/lib64/security', '/lib/*/security', '/share/polkit-1'].map((path) => `/usr${path}`),
+];
+
 /** These stay on each host even if a synclist names them, because a mistake there must not reach the other host. */
 export const ownConfigPaths = [
   ...serviceConfigPaths,
-  ...inEtc(`pam.d corosync pacemaker sysconfig/pacemaker default/pacemaker sysconfig/sbd default/sbd drbd.* multipath* lvm firewalld
+  ...loginPaths,
+  ...inEtc(`corosync pacemaker sysconfig/pacemaker default/pacemaker sysconfig/sbd default/sbd drbd.* multipath* lvm firewalld
     xcatha.conf`),
-  '/root/.ssh',
 ];
 
 /** What they load of it. They load any other file only if one of these includes it. */
@@ -95,6 +120,14 @@ const leftover =
 
 export const isLoadedByService = globMatcher(loadedConfigPatterns);
 export const isOnHostOnlyList = globMatcher(hostSpecificPatterns);
+
+const isOwnConfig = globMatcher(ownConfigPaths);
+const isServiceConfig = globMatcher(serviceConfigPaths);
+
+/** Whether a mistake in a file could cost both hosts their logins, storage or cluster. */
+export function isCopiedOnlyByName(path: string): boolean {
+  return isOwnConfig(path) && !isServiceConfig(path);
+}
 
 export function isHostSpecific(path: string): boolean {
   return leftover.test(path) || isOnHostOnlyList(path);

@@ -3,6 +3,7 @@ import { countedList, type Finding, mergeFindings, ok, shortListText, unknown, w
 import { type Remedy, remedy, syncCommand } from '../../findings/remedy';
 import { hashLimitMiB } from '../../host/files/fingerprint';
 import { isBelow } from '../../host/files/paths';
+import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
 import { packaged } from '../../inspection/facts/unshared-paths';
 import { isAccountFile } from '../../resources/host-files/own-files';
@@ -10,7 +11,7 @@ import type { FileUse } from '../../resources/host-files/scan';
 import { rootAccount } from '../../resources/host-files/unsettled';
 import { versionFile, xcatRoot } from '../../xcat/layout';
 import { groupBy } from '../../xcat/references/change';
-import { globMatcher, ignoreFile, isLoadedByService } from './compared-paths';
+import { globMatcher, ignoreFile, isCopiedOnlyByName, isLoadedByService } from './compared-paths';
 import { nonCopyRemedy } from './file-remedies';
 import type { Conflict } from './forecast';
 import { type SectionName, sharedStorageMarker } from './listing';
@@ -78,7 +79,6 @@ const inputUses: readonly FileUse[] = ['template', 'list', 'plain'];
 export function synclistFinding(pair: Pair): DetailedFinding {
   return filesFinding(pair, [fromTables(pair, 'synclists', ({ tables }) => tables?.sources ?? [])], {
     afterFailover: "updatenode -F and packimage would distribute the other node's files",
-    now: 'updatenode -F and packimage cannot distribute the files that it lacks',
     uses: ['source', 'synclist'],
   });
 }
@@ -128,10 +128,11 @@ export function takeoverFileFinding(pair: Pair): DetailedFinding {
   const ofXcat = hasOtherXcat(pair)
     ? []
     : [compareSection(pair, 'xcat', (name) => !isPlugin(name) && matters(pair, name))];
-  const found = filesFinding(pair, [ofServices, ...named, ...ofXcat], {
+  const ofFiles = filesFinding(pair, [ofServices, ...named, ...ofXcat], {
     afterFailover: 'xCAT or a service at the virtual address would behave differently',
     uses: inputUses,
   });
+  const found = withSudoRules(pair, ofFiles);
   const areVersionsDifferent = own.xcatVersion && other.xcatVersion && own.xcatVersion !== other.xcatVersion;
   // The readiness test has its own rule for the version.
   if (!hasOtherXcat(pair) || (isForTakeover && areVersionsDifferent)) return found;
@@ -141,6 +142,26 @@ export function takeoverFileFinding(pair: Pair): DetailedFinding {
     'install the same version on all nodes',
   );
   return { ...found, ...mergeFindings(versions, found) };
+}
+
+/** sudo skips a name with a dot. */
+const sudoRules = /^\/etc\/sudoers\.d\/[^./]+$/;
+
+/** Adds the files with rules of sudo that only the passive node has, and that no synclist names. They may have been revoked. */
+function withSudoRules(pair: Pair, found: DetailedFinding): DetailedFinding {
+  const active = [pair.own, pair.other].find(({ node }) => node === pair.activeNode);
+  const isSurplus = (name: string) =>
+    sudoRules.test(name) && !isListed(pair, name) && !active?.sections.other.files[name];
+  const { differences } = compareSection(pair, 'other', isSurplus);
+  if (!active || differences.length === 0) return found;
+  const texts = differences.map((one) => differenceText(pair, one));
+  const names = differences.map(({ name }) => name);
+  const evidence = {
+    ...countedList('files of sudo are only on the passive node', texts),
+    effect: 'those rules still apply on the passive node',
+  };
+  const surplus = warning(evidence, [namedSyncAdvice(names), ignoreAdvice]);
+  return { ...found, ...mergeFindings(found, surplus), names: [...(found.names ?? []), ...names] };
 }
 
 function hasOtherXcat({ own, other, isExempt }: Pair): boolean {
@@ -158,7 +179,7 @@ function fromTables(
   isMeant?: (name: string) => boolean,
 ): SectionDiff {
   const { own, other, scope } = pair;
-  const nothing = { count: 0, bySize: 0, differences: [], directories: [], gaps: [], pending: [] };
+  const nothing = { count: 0, bySize: 0, elsewhere: [], differences: [], directories: [], gaps: [], pending: [] };
   if (!scope.tables) {
     const active = [own, other].find(({ isActive }) => isActive);
     if (!active) throw new NotApplicable("no active node has read xCAT's tables yet");
@@ -173,6 +194,14 @@ function fromTables(
 
 /** A digest and a time do not tell which host is right. */
 export const syncAdvice = remedy`on the host whose files are right, run ${syncCommand}`;
+/** For files that `sync` copies or deletes only if they are named. */
+function namedSyncAdvice(names: readonly string[]): Remedy {
+  const words = names.filter((name) => !/[\p{Cc}\p{Cs}]/u.test(name)).slice(0, namedLimit);
+  if (words.length === 0) return [];
+  const command = `xcatha-setup sync ${words.map(shellWord).join(' ')}`;
+  return remedy`on the host whose files are right, run ${{ command }}`;
+}
+
 const passwordAdvice = remedy`on the host where root has the right password, run ${{ command: 'xcatha-setup sync user:root' }}`;
 
 const notAll = 'not all files were compared';
@@ -204,7 +233,11 @@ function filesFinding(
   if (differences.length + directories.length + conflicts.length === 0) {
     const total = (name: 'count' | 'bySize') => parts.reduce((sum, part) => sum + part[name], 0);
     const large = total('bySize') > 0 ? `, ${total('bySize')} above ${hashLimitMiB} MiB only by size` : '';
-    return { ...mergeFindings(ok(`${total('count')} compared with ${other.node}${large}`), ...uncompared), pending };
+    const elsewhere = parts.flatMap((part) => part.elsewhere).map(nameText);
+    const unread =
+      elsewhere.length > 0 ? `; not read, because it is not on a local disk: ${shortListText(elsewhere)}` : '';
+    const compared = ok(`${total('count')} compared with ${other.node}${large}${unread}`);
+    return { ...mergeFindings(compared, ...uncompared), pending };
   }
   const texts = [
     ...differences.map((one) => differenceText(pair, one)),
@@ -218,15 +251,17 @@ function filesFinding(
       : [`after a failover, ${afterFailover}`]),
   ];
   const isCopyable = (one: Difference) => nonCopyRemedy(pair, one) === undefined;
-  const isForSync =
-    differences.some(isCopyable) ||
-    directories.length > 0 ||
-    conflicts.some(({ name }) => name === rootAccount || (name.startsWith('/') && !isAccountFile(name)));
+  const forSync = [
+    ...differences.filter(isCopyable),
+    ...directories,
+    ...conflicts.filter(({ name }) => name === rootAccount || (name.startsWith('/') && !isAccountFile(name))),
+  ].map(({ name }) => name);
   const steps = [
     ...(advice ? [advice] : []),
     ...new Set(differences.flatMap((one) => nonCopyRemedy(pair, one) ?? [])),
     accountAdvice(conflicts),
-    isForSync ? syncAdvice : [],
+    forSync.every(isCopiedOnlyByName) ? [] : syncAdvice,
+    namedSyncAdvice(forSync.filter(isCopiedOnlyByName)),
     ignoreAdvice,
   ];
   const found = warning(

@@ -1,10 +1,11 @@
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { isBelow } from '../../host/files/paths';
 import { type AccountsForecast, forecastAccounts } from '../../resources/host-files/accounts/settle';
+import { isBesideCredentials } from '../../resources/host-files/credentials';
 import { isAccountFile, isInXcat } from '../../resources/host-files/own-files';
 import type { OwnListing } from '../../resources/host-files/passive';
 import type { SavedListing, Unsettled } from '../../resources/host-files/report';
-import { decide } from '../../resources/host-files/rule';
+import { absent, decide } from '../../resources/host-files/rule';
 import type { UsedPath } from '../../resources/host-files/scan';
 import { accountProblem, matters } from '../../resources/host-files/unsettled';
 import { type HostListing, sharedStorageMarker } from './listing';
@@ -50,7 +51,17 @@ export class Forecast {
       const reason = `cannot be merged on ${passive.node}: ${own.accountsError}`;
       this.conflicts.push({ name: '/etc/passwd', reason, uses: saved.distributed.length > 0 ? ['source'] : [] });
     }
-    for (const path of Object.keys(saved.files)) if (!isExempt(path)) this.outlooks.set(path, this.judge(path, own));
+    this.judgeFiles(own, (path) => !isExempt(path) && !isBesideCredentials(path));
+  }
+
+  private judgeFiles(own: OwnListing | undefined, isMeant: (path: string) => boolean): void {
+    const { files, used } = this.saved;
+    for (const path of Object.keys(files).filter(isMeant)) this.outlooks.set(path, this.judge(path, own));
+    // The comparison has only one name for all of a user's credentials. It finds the other strays itself.
+    const homes = used.flatMap(({ path, use }) => (use === 'credentials' ? path : []));
+    for (const name of Object.keys(own?.files ?? {}).filter(isMeant))
+      if (!(name in files) && isBelow(name, homes))
+        this.conflicts.push({ name, reason: `is missing on ${this.active.node}`, uses: ['credentials'] });
   }
 
   /** What becomes of a difference that the comparison has found, given what the active and the passive node have under that name. */
@@ -63,13 +74,13 @@ export class Forecast {
     // These are among the conflicts, if they have any.
     const isMerged = isAccountFile(path) && this.saved.accounts !== undefined;
     if (isMerged || /^~[^/]+\/\.xcat$/.test(name)) return own ? 'settles' : 'unlisted';
-    return ofPassive && (!ofActive || isInXcat(path)) ? this.outlookOfUnsaved(path) : 'stays';
+    return ofPassive && ofActive && isInXcat(path) ? this.outlookOfUnsaved(path) : 'stays';
   }
 
-  /** A file that only the passive node has, or an edit of one that the packages have installed on both, moves from then on. */
+  /** The passive node's edit of a file that xCAT's packages have installed on both hosts moves from then on. */
   private outlookOfUnsaved(path: string): Outlook {
     const file = this.passive.ownFiles?.files[path];
-    if (file) return file.stays ? 'stays' : 'settles';
+    if (file) return file.stays || file.release === undefined ? 'stays' : 'settles';
     return this.passive.scope.filesId === this.active.scope.filesId ? 'stays' : 'unlisted';
   }
 
@@ -94,7 +105,10 @@ export class Forecast {
     const lacking = decision === 'install' ? this.lackingOwner(saved.owners) : undefined;
     if (lacking) note(this.conflicts, `belongs to the ${lacking}, which ${this.passive.node} lacks`);
     else if (decision === 'conflict' || decision === 'outdated')
-      note(this.conflicts, `differs on ${this.passive.node}`);
+      note(
+        this.conflicts,
+        saved.version === absent ? `is missing on ${this.active.node}` : `differs on ${this.passive.node}`,
+      );
     else if (!saved.stays && !file.stays) return 'settles';
     return 'stays';
   }

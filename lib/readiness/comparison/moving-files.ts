@@ -24,6 +24,7 @@ import {
   ownConfigPaths,
 } from './compared-paths';
 import { includedFiles } from './includes';
+import { loginFileMatcher } from './login-files';
 import { genesisRoot, mayHang } from './scan';
 import type { Scope } from './scope';
 import { TrackedFiles } from './tracked-files';
@@ -43,6 +44,7 @@ export function exclusionsOf(scope: Partial<Scope>, ignoredByOthers: readonly st
     ...ownConfigPaths,
     ...includedFiles(new TrackedFiles(storage), ofDatabase, storage),
   ]);
+  const isLoginFile = loginFileMatcher(storage);
   // A time configuration follows only if makentp wrote it. Otherwise it is the host's own.
   const isTimeConfig = (path: string) => Object.values(timeConfigFiles).includes(path);
   const following = pathsThatFailOver().filter((path) => !isTimeConfig(path) || scope.following?.includes(path));
@@ -51,7 +53,7 @@ export function exclusionsOf(scope: Partial<Scope>, ignoredByOthers: readonly st
     isIgnored: globMatcher([...ignoredPatterns(readTextFile(ignoreFile) ?? ''), ...ignoredByOthers]),
     isLeftOut: (path) =>
       /\.xcatha-[\w-]+$/.test(path) || (isInXcat(path) && isHostSpecific(path)) || path === genesisRoot,
-    stays: (path) => isOwnConfig(path) || isOnHostOnlyList(path),
+    stays: (path) => isOwnConfig(path) || isLoginFile(path) || isOnHostOnlyList(path),
   };
 }
 

@@ -3,7 +3,7 @@ import { parentDirs } from '../../host/files/paths';
 import { isAccountFile } from '../../resources/host-files/own-files';
 import { globMatcher, ignoreFile, isOnHostOnlyList } from './compared-paths';
 import { Forecast, type Outlook } from './forecast';
-import type { HostListing, Sections } from './listing';
+import { type HostListing, type Sections, sharedStorageMarker } from './listing';
 import type { Scope } from './scope';
 
 /** Two hosts that are compared. */
@@ -46,6 +46,8 @@ export interface SectionDiff {
   readonly count: number;
   /** How many of these count only by their size. */
   readonly bySize: number;
+  /** Those that are on other storage on this host, and so were not read. */
+  readonly elsewhere: readonly string[];
   readonly differences: readonly Difference[];
   readonly directories: readonly Difference<number>[];
   /** Why some files were not compared. */
@@ -94,7 +96,8 @@ export function compareSection(
   if (forecast && found.some((one) => outlookOf(pair, one) === 'unlisted')) pending.push(unlistedText(forecast));
   // The readiness test runs all the time, and reports only differences.
   const count = pair.isForTakeover ? names.length : names.filter(isCompared).length;
-  return { count, bySize: mine.bySize ?? 0, differences, directories, gaps, pending };
+  const elsewhere = names.filter((name) => entryOf(mine, name)?.[0] === sharedStorageMarker && isCompared(name));
+  return { count, bySize: mine.bySize ?? 0, elsewhere, differences, directories, gaps, pending };
 }
 
 function outlookOf({ own, forecast }: Pair, { name, here, there }: Difference): Outlook {

@@ -13,7 +13,7 @@ import { processStartTime, procText } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { escapeRegExp } from '../../host/regexp';
-import { isNetworkMount, readMounts } from '../../host/storage/mounts';
+import { remoteMountPoints } from '../../host/storage/submounts';
 import { pathsThatFailOver } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
 import { errorText, tryCall } from '../../ocf/failure';
@@ -136,10 +136,9 @@ function unmatched(patterns: readonly string[], leftOut: Iterable<string>, listi
   return patterns.filter((pattern) => isKnown(pattern) && !names.some(globMatcher([pattern])));
 }
 
-/** The shared storage and all network storage. Their files belong to neither host, and reading them may block. */
+/** The shared storage, and all that is not known to be local. Their files belong to neither host, and reading them may block. */
 export function mayHang({ directory, shared }: Pick<Scope, 'directory' | 'shared'>): string[] {
-  const remote = readMounts().filter((mount) => isNetworkMount(mount) || mount.type === 'autofs');
-  return [...(directory === undefined ? [] : [directory]), ...shared, ...remote.map(({ mountPoint }) => mountPoint)];
+  return [...(directory === undefined ? [] : [directory]), ...shared, ...remoteMountPoints()];
 }
 
 /** The jobs of a host that is not compared with another one. Never throws. */

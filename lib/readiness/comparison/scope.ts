@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { expandGlob, leadsIntoAny } from '../../host/files/path-lookup';
 import { isBelow, outermostPaths, trimSlash } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
 import { ipFamily, prefixLength } from '../../host/network/ip-address';
@@ -10,6 +11,7 @@ import { type Cib, nvpairValues, primitives } from '../../pacemaker/cib';
 import { attachedPaths } from '../../xcat/attached-data';
 import { xcatDirectories } from '../../xcat/directories';
 import { synclistSources } from '../../xcat/files/synclist';
+import { foreignMounts } from '../../xcat/files/table-files';
 import { admittedUsers } from '../../xcat/files/users';
 import { enabledRows, siteValues, type TableRows } from '../../xcat/references/rows';
 import type { TableCache } from '../../xcat/table-cache';
@@ -82,11 +84,13 @@ export async function readScope(
 /** The synclists and their sources that stay on each host. @throws as readScope. */
 async function readSources(tables: TableRows, directory: string, deadline: Deadline): Promise<string[]> {
   const installdir = siteValues(tables).installdir || xcatDirectories.install.path;
-  const defaults = (await defaultSynclists(installdir, directory, deadline)).map((path) => ({ path, environment: '' }));
+  const foreign = foreignMounts(directory);
+  const storageOf = (path: string) => foreign.find((mountPoint) => leadsIntoAny(path, [mountPoint])) ?? directory;
+  const defaults = defaultSynclists(installdir, foreign).map((path) => ({ path, environment: '' }));
   const texts = new Map<string, string>();
   const sources: string[] = [];
   for (const { path, environment } of [...imageSynclists(tables), ...defaults]) {
-    const text = texts.get(path) ?? (await readSynclist(path, directory, deadline));
+    const text = texts.get(path) ?? (await readSynclist(path, storageOf(path), deadline));
     texts.set(path, text);
     sources.push(path, ...synclistSources(text, environment));
   }
@@ -135,13 +139,14 @@ export function imageSynclists(tables: TableRows): { readonly path: string; read
 }
 
 /** Where xCAT looks for the synclist of a node that has no image. */
-async function defaultSynclists(installdir: string, directory: string, deadline: Deadline): Promise<string[]> {
-  const places = ['install', 'netboot'].map((method) => join('/', installdir, 'custom', method));
-  const words = ['/usr/bin/find', '-L', ...places, '-maxdepth', '2', '-name', '*.synclist', '-type', 'f'];
-  return (await sharedStorage(directory, deadline).run(words)).stdout.split('\n').filter(Boolean);
+function defaultSynclists(installdir: string, foreign: readonly string[]): string[] {
+  const patterns = ['install', 'netboot'].flatMap((method) =>
+    ['*.synclist', '*/*.synclist'].map((name) => join('/', installdir, 'custom', method, name)),
+  );
+  return patterns.flatMap((pattern) => expandGlob(pattern, foreign));
 }
 
-/** Returns an empty text if the synclist is missing or not a file, although xCAT would fail on it. */
-async function readSynclist(path: string, directory: string, deadline: Deadline): Promise<string> {
-  return (await sharedStorage(directory, deadline).run(['/bin/cat', '--', path])).stdout;
+/** Returns an empty text if the synclist is missing or not a file, although xCAT would fail on it. `storage` is blamed for a delay. */
+async function readSynclist(path: string, storage: string, deadline: Deadline): Promise<string> {
+  return (await sharedStorage(storage, deadline).run(['/bin/cat', '--', path])).stdout;
 }

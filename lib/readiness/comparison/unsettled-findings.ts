@@ -39,6 +39,9 @@ function unsettledRemedy(all: readonly Unsettled[], forErrors: string): Remedy {
     all.some(({ choices }) => choices.includes('take'))
       ? remedy`to see the difference, and take the management node's version: ${{ command: 'xcatha-setup sync --from-saved' }}`
       : [],
+    all.some(({ isSurplus, choices }) => isSurplus && !choices.includes('take'))
+      ? 'if the management node is right to lack a file, delete it here, or remove its package'
+      : [],
     kept.length > 0 ? remedy`to make this host's version the management node's: ${{ command: keep }}` : [],
     `if the difference is intended, list it in ${ignoreFile}`,
   ];

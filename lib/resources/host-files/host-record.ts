@@ -17,6 +17,8 @@ export interface HostRecord {
   readonly origin: string;
   /** By path, the version that this host last had in common with the management node. */
   agreed: Record<string, string>;
+  /** The revision of the index when this host last saved its files, once it had set its strays apart. */
+  revision?: string;
   accounts?: AgreedAccounts | undefined;
   /** By path, what this host had before files arrived in /opt/xcat with which xcatd has not started yet. */
   untested: Record<string, FormerFile>;

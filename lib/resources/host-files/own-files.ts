@@ -8,7 +8,7 @@ import { xcatRoot } from '../../xcat/layout';
 import { type LocalFiles, versionOf } from './file-state';
 import type { HostRecord } from './host-record';
 import { packagingOf } from './packaging';
-import type { OwnFile } from './rule';
+import type { OwnFile, SavedFile } from './rule';
 import type { Exclusions } from './scan';
 
 /** They are merged by name. A copy would replace the other host's system accounts, whose ids differ. */
@@ -27,21 +27,31 @@ export function isInXcat(path: string): boolean {
   return isBelow(path, [xcatRoot]);
 }
 
+/** Whether a package's file at this path would be a program, a library or their data, as opposed to configuration or a part of xCAT. */
+export function isSoftwarePath(path: string): boolean {
+  return !isInXcat(path) && !/\/etc(\/|$)/.test(path);
+}
+
 /** Returns a function that describes a file for the rule. Only `packaged` paths are looked up in the packages. @throws as packagingOf. */
 export async function ownFileReader(
   packaged: readonly string[],
   files: LocalFiles,
+  saved: Readonly<Record<string, SavedFile>>,
   { agreed }: Pick<HostRecord, 'agreed'>,
   { stays }: Exclusions,
   deadline: Deadline,
 ): Promise<(path: string) => OwnFile> {
   const packaging = await packagingOf(packaged, files, deadline);
-  return (path) => ({
-    version: versionOf(files.state(path)),
-    agreed: agreed[path],
-    stays: stays(path) || isAccountFile(path) || undefined,
-    ...packaging(path),
-  });
+  return (path) => {
+    const ofPackage = packaging(path);
+    const isSoftware = (ofPackage.packaged ?? saved[path]?.packaged) !== undefined && isSoftwarePath(path);
+    return {
+      version: versionOf(files.state(path)),
+      agreed: agreed[path],
+      stays: isSoftware || stays(path) || isAccountFile(path) || undefined,
+      ...ofPackage,
+    };
+  };
 }
 
 /** Runs `work` while no other process settles or copies the files. @throws Error at the deadline. */

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { changeStamp } from '../../host/files/fingerprint';
 import { readLocalBytes } from '../../host/files/local-file';
-import { isBelow } from '../../host/files/paths';
+import { isBelow, linkTarget } from '../../host/files/paths';
 import { holdsPackageLock, packageDatabases, packagedDigests } from '../../host/packages';
 import { allProcesses } from '../../host/programs/processes';
 import { loadState, runRecords, storeState } from '../../host/run-state';
@@ -33,7 +33,7 @@ export async function packagingOf(
   // Without packages, nothing tells xCAT's files from the site's.
   const isXcatPackaged = versionFile in digests;
   return (path) => {
-    const digest = digests[path];
+    const [digest] = packagedNames(path).flatMap((name) => digests[name] ?? []);
     const packaged = digest?.slice(0, 8);
     const isOfXcat = isBelow(path, [xcatRoot]) && (digest !== undefined || !isXcatPackaged);
     // A file without a digest is one that the site makes, such as rpm's %ghost munge.key. A link may have been changed.
@@ -49,6 +49,12 @@ export async function packagingOf(
   };
 }
 
+/** A package may list /usr/bin/ls as /bin/ls, where /bin is a link. */
+function packagedNames(path: string): string[] {
+  const top = /^\/usr(\/(?:s?bin|lib\w*))\//.exec(path)?.[1];
+  return top !== undefined && linkTarget(top) !== undefined ? [path, path.slice('/usr'.length)] : [path];
+}
+
 /** The paths that packages have in /opt/xcat. @throws Failure as runOk. */
 export async function packagedInXcat(deadline: Deadline): Promise<Set<string>> {
   const { digests } = await askPackageManager([], deadline);
@@ -61,7 +67,7 @@ async function askPackageManager(paths: readonly string[], deadline: Deadline): 
   const cached = loadState(runRecords.hostFilePackages) as Answer | undefined;
   const covered = new Set(cached?.asked);
   if (cached?.stamps === stamps && asked.every((path) => covered.has(path))) return cached;
-  const wanted = new Set(asked);
+  const wanted = new Set(asked.flatMap(packagedNames));
   const digests = await packagedDigests((path) => wanted.has(path) || isBelow(path, alwaysAsked), deadline);
   const answer = { stamps, asked, digests };
   tryCall(() => storeState(runRecords.hostFilePackages, answer));

@@ -27,7 +27,7 @@ export async function listOwnFiles(
   const { paths } = await surveyPaths(Object.keys(saved.files), saved.used, exclusions, deadline);
   const local = new LocalFiles(exclusions.skipped);
   await local.read(paths, deadline);
-  const ownFile = await ownFileReader(paths, local, record, exclusions, deadline);
+  const ownFile = await ownFileReader(paths, local, saved.files, record, exclusions, deadline);
   const files = paths
     .map((path) => [path, ownFile(path)] as const)
     .filter(([path, { isUnedited }]) => path in saved.files || !(isUnedited && isInXcat(path)));

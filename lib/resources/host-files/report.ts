@@ -2,7 +2,6 @@ import { failureCause, run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { dropState, loadState, runFiles, runRecords, storeState } from '../../host/run-state';
 import { sharedStorage } from '../../host/storage/storage';
-import { rememberStuckChild } from '../../host/storage/stuck-child';
 import type { Deadline } from '../../ocf/deadline';
 import { errorText, tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
@@ -10,6 +9,7 @@ import type { SavedAccounts, SavedSummary } from './accounts/settle';
 import type { Occasion } from './request';
 import type { SavedFile } from './rule';
 import type { FileUse, UsedPath } from './scan';
+import { rememberStuckRun, requireNoStuckRun } from './stuck-run';
 
 // How the rest of xcatha has the files settled, and learns the result. A child process does the work, because the storage may hang.
 
@@ -26,6 +26,8 @@ export interface Unsettled {
   readonly choices: readonly Choice[];
   /** The version that was put back because xcatd did not start. */
   readonly putBack?: string | undefined;
+  /** This host has the file, and the management node does not. */
+  readonly isSurplus?: boolean;
   /** It is a system account that no synclist distributes, and so belongs to the host. */
   readonly isHostsOwn?: boolean;
 }
@@ -87,6 +89,8 @@ export interface LastRun {
   /** The result of a merge that is not in the index yet. */
   readonly unsavedAccounts?: SavedAccounts | undefined;
   readonly hasUntestedCode: boolean;
+  /** When this host took over from another, in ms since 1970. Undefined once all its strays are found (strays.ts). */
+  readonly takenOverAt?: number | undefined;
   readonly mountPoints: readonly string[];
   /** Something could not be done yet, so the run is to be repeated. */
   readonly isIncomplete: boolean;
@@ -115,9 +119,13 @@ export async function settleInChild(
   try {
     // Start no second child on storage that hangs.
     await sharedStorage(directory, deadline).kinds([directory]);
+    requireNoStuckRun();
     const [program = '', ...args] = selfCommand(['host-files', occasion]);
     const result = await run(program, args, { deadline, timeoutMs: deadline.remaining(), stop });
-    if (result.survivor !== undefined) rememberStuckChild(directory, result.survivor);
+    if (result.survivor !== undefined) {
+      rememberStuckRun(directory, result.survivor);
+      requireNoStuckRun();
+    }
     if (result.code !== 0) throw new Error(result.stdout || failureCause(result));
     return undefined;
   } catch (error) {

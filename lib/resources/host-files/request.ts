@@ -13,6 +13,8 @@ export type Occasion = (typeof occasions)[number];
 export interface UsedPaths {
   /** Small places first. */
   readonly paths: readonly UsedPath[];
+  /** The names with wildcards whose matches are among them. */
+  readonly patterns: readonly string[];
   /** False until all tables have been read. */
   readonly isComplete: boolean;
   /** The local lists and directories whose change may add further paths. */

@@ -18,7 +18,7 @@ export interface SavedFile extends Packaging {
   readonly version: string;
   /** Versions that the management node has had before. */
   readonly earlier?: readonly string[] | undefined;
-  /** The file stays on each host, so only its version is saved. */
+  /** The file stays on each host, and is only compared. */
   readonly stays?: true | undefined;
 }
 
@@ -49,6 +49,10 @@ export function decide(saved: SavedFile | undefined, own: OwnFile): Decision {
   if (!saved) return 'save';
   if (saved.release !== own.release) return 'other-release';
   if (own.version === saved.version) return 'same';
+  // Deleting one of xCAT's own files does not move.
+  if (isPackagedDeletion(saved, own) && own.release !== undefined) return 'save';
+  // The management node never had the file (strays.ts).
+  if (saved.version === absent && !saved.earlier) return 'conflict';
   if (!isKnown(saved, own)) {
     if (own.agreed === saved.version) return 'save';
     if (!hasKnownContent(saved, own)) return 'conflict';
@@ -69,8 +73,18 @@ function hasKnownContent(saved: SavedFile, own: OwnFile): boolean {
 
 /** What one host's package has installed never replaces the file of another package. */
 function isInstallable(saved: SavedFile, own: OwnFile): boolean {
-  if (saved.stays || own.stays) return false;
+  if (!mayBeTaken(saved, own)) return false;
   return !saved.isUnedited || own.version === absent || own.packaged === saved.packaged;
+}
+
+/** False if this host's file is never replaced or deleted, whatever its version. */
+export function mayBeTaken(saved: SavedFile, own: OwnFile): boolean {
+  return !saved.stays && !own.stays && !isPackagedDeletion(saved, own);
+}
+
+/** Whether the management node lacks a file that a package of this host owns. */
+function isPackagedDeletion(saved: SavedFile, own: OwnFile): boolean {
+  return saved.version === absent && own.packaged !== undefined;
 }
 
 function contentOf(version: string): string | undefined {

@@ -68,6 +68,8 @@ export class Saving {
     const state = this.own.files.state(path);
     const { agreed: _, ...own } = this.own.ownFile(path);
     const former = stored?.release === own.release ? stored : undefined;
+    // Deleting one of xCAT's own files does not move.
+    if (!state && own.release !== undefined && own.packaged !== undefined) return undefined;
     // The other host's packages have installed the same.
     if (!former && (!state || (own.isUnedited && isInXcat(path)))) return undefined;
     if (own.version !== former?.version && isInXcat(path) && this.waitsForUpgrade()) return stored;

@@ -5,6 +5,7 @@ import { isBelow } from '../../host/files/paths';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import type { FileKind } from '../../xcat/files/table-files';
+import { credentialLimitBytes, credentialNames, isBesideCredentials } from './credentials';
 import { limitBytes } from './file-state';
 import { packagedInXcat } from './packaging';
 
@@ -61,7 +62,8 @@ export async function surveyPaths(
   const packaged = scanned.size > 0 ? await packagedInXcat(deadline) : new Set();
   const excess = excessFiles([...scanned].filter(([path]) => !packaged.has(path)));
   const fitting = [...scanned.keys()].filter((path) => !excess.has(path));
-  return { scanned, excess, paths: [...new Set([...saved.filter((path) => !exclusions.isIgnored(path)), ...fitting])] };
+  const stillMoving = saved.filter((path) => !exclusions.isIgnored(path) && !isBesideCredentials(path));
+  return { scanned, excess, paths: [...new Set([...stillMoving, ...fitting])] };
 }
 
 /** Lists the files, links and directories that these paths lead to, by their real paths. */
@@ -81,18 +83,18 @@ function scanPaths(used: readonly UsedPath[], exclusions: Exclusions): Map<strin
 function listTree({ path: top, use }: UsedPath, exclusions: Exclusions, limit: number): Map<string, Stats> | undefined {
   const skipped = [...exclusions.skipped, ...volatile];
   const entries = new Map<string, Stats>();
-  // A user decides where a link in ~/.xcat leads.
-  const followsLinks = use !== 'credentials';
 
   const isExcluded = (path: string) =>
-    isBelow(path, skipped) || exclusions.isIgnored(path) || exclusions.isLeftOut(path);
+    isBelow(path, skipped) || exclusions.isIgnored(path) || exclusions.isLeftOut(path) || isBesideCredentials(path);
 
   const add = (path: string): void => {
     const stats = entries.has(path) || entries.size > limit || isExcluded(path) ? undefined : movableStats(path);
     if (!stats) return;
     entries.set(path, stats);
-    if (stats.isSymbolicLink() && followsLinks) follow(path);
-    if (stats.isDirectory()) for (const name of namesIn(path)) add(`${path}/${name}`);
+    // A user decides where a link in ~/.xcat leads, and how many names there are.
+    if (stats.isSymbolicLink() && use !== 'credentials') follow(path);
+    if (!stats.isDirectory()) return;
+    for (const name of use === 'credentials' ? credentialNames : namesIn(path)) add(`${path}/${name}`);
   };
 
   /** Adds what a path leads to, and the links on the way there, but not all that those lead to. */
@@ -129,8 +131,8 @@ function excessFiles(files: readonly (readonly [string, ScannedFile])[]): Set<st
   regular.sort(([, one], [, other]) => rank(one) - rank(other) || one.stats.size - other.stats.size);
   const excess = new Set<string>();
   let left = limitBytes;
-  for (const [path, { stats }] of regular) {
-    if (stats.size > left) excess.add(path);
+  for (const [path, { stats, uses }] of regular) {
+    if (stats.size > left || (uses.has('credentials') && stats.size > credentialLimitBytes)) excess.add(path);
     else left -= stats.size;
   }
   return excess;

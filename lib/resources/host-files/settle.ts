@@ -6,9 +6,10 @@ import { errorText } from '../../ocf/failure';
 import { asWarning } from '../../ocf/log';
 import { type SettledAccounts, settleAccounts, summarizeSaved } from './accounts/settle';
 import { Arrival } from './arrival';
+import { isBesideCredentials } from './credentials';
 import { LocalFiles, versionOf } from './file-state';
 import { type HostRecord, readHostRecord, writeHostRecord } from './host-record';
-import { accountFiles, isInXcat, movesAccounts, ownFileReader, withHostFilesLock } from './own-files';
+import { accountFiles, isInXcat, isSoftwarePath, movesAccounts, ownFileReader, withHostFilesLock } from './own-files';
 import {
   type Choice,
   choiceFile,
@@ -21,10 +22,11 @@ import {
   writeReport,
 } from './report';
 import type { SettleRequest } from './request';
-import { absent, decide, type OwnFile } from './rule';
+import { absent, decide, mayBeTaken, type OwnFile } from './rule';
 import { type OwnState, Saving } from './save';
 import { type Survey, surveyPaths, type UsedPath } from './scan';
 import { type Index, Store } from './store';
+import { searchedPlaces, strayEntries } from './strays';
 import { migrateSynclistCopies } from './synclist-copies';
 import { accountProblem, fileProblem, matters } from './unsettled';
 
@@ -60,6 +62,7 @@ class Run {
   private readonly mountPoints = readMounts().map(({ mountPoint }) => mountPoint);
   private readonly unsettled = new Map<string, Unsettled>();
   private accounts: SettledAccounts | undefined;
+  private takenOverAt: number | undefined;
   /** Undefined after an installation, which outdates it. */
   private own: Pick<OwnState, 'files' | 'ownFile'> | undefined;
 
@@ -71,6 +74,9 @@ class Run {
     const lastRun = readLastRun();
     this.lastRun = lastRun?.revision === store.index.revision ? lastRun : undefined;
     this.record = readHostRecord(store.index.origin);
+    // After a reboot, this host may still be the last one that was active.
+    const followsOther = store.index.searched?.length !== 0 && this.record.revision !== store.index.revision;
+    this.takenOverAt = this.lastRun || !followsOther ? this.lastRun?.takenOverAt : Date.now();
     this.arrival = new Arrival(store, this.record, request);
     this.choices = { keep: this.takeChoices('keep'), take: this.takeChoices('take') };
   }
@@ -135,7 +141,7 @@ class Run {
     if (readError !== undefined) return fileProblem(path, this.store, { error: errorText(readError) });
     const decision = decide(saved, own);
     if (decision === 'same' || decision === 'other-release' || this.choices.keep.includes(path)) return undefined;
-    const moves = !saved?.stays && !own.stays;
+    const moves = saved !== undefined && mayBeTaken(saved, own);
     if (moves && this.choices.take.includes(path)) return 'install';
     if (earlier?.putBack === own.version && this.request.occasion === 'save') return earlier;
     if (decision === 'install') return 'install';
@@ -147,6 +153,7 @@ class Run {
     const { store, record, request } = this;
     if (!this.own) this.survey = await surveyHost(store, request);
     const { files, ownFile } = this.own ?? (await this.readOwn());
+    this.setStraysApart(ownFile);
     const lostMounts = (this.lastRun?.mountPoints ?? []).filter((path) => !this.mountPoints.includes(path));
     const unsettled = new Set([...this.unsettled.keys()].filter((name) => name in store.index.files));
     const saving = new Saving(store, { files, ownFile, ...this.survey, unsettled, lostMounts }, request);
@@ -154,17 +161,35 @@ class Run {
     const accounts = movesAccounts(request.exclusions.isIgnored)
       ? (this.accounts?.saved ?? store.index.accounts)
       : undefined;
-    await store.commit({ ...saved, accounts, distributed: this.distributed() }, request.deadline);
+    const searched = request.used && searchedPlaces(request.used, store.index.searched);
+    await store.commit({ ...saved, accounts, distributed: this.distributed(), searched }, request.deadline);
     files.remember();
-
-    // What was agreed on stays true while xCAT does not read a file.
-    for (const [path, version] of Object.entries(record.agreed)) if (version === absent) delete record.agreed[path];
-    for (const [path, { version }] of Object.entries(saved.files)) {
-      if (!unsettled.has(path)) record.agreed[path] = version;
-    }
+    this.recordSaved(unsettled);
     record.accounts = this.accounts?.agreed ?? record.accounts;
     const listing = listingOf(store.index, request.used?.paths ?? [], [...unsettled]);
     await this.report({ listing, watched: this.watched(files), isIncomplete: saving.isIncomplete });
+  }
+
+  private recordSaved(unsettled: ReadonlySet<string>): void {
+    const { store, record } = this;
+    if (this.request.used?.isComplete) this.takenOverAt = undefined;
+    if (this.takenOverAt === undefined) record.revision = store.index.revision;
+    // What was agreed on stays true while xCAT does not read a file.
+    for (const [path, version] of Object.entries(record.agreed))
+      if (version === absent || isBesideCredentials(path)) delete record.agreed[path];
+    for (const [path, { version }] of Object.entries(store.index.files)) {
+      if (!unsettled.has(path)) record.agreed[path] = version;
+    }
+  }
+
+  private setStraysApart(ownFile: OwnState['ownFile']): void {
+    const { store, takenOverAt } = this;
+    const { used } = this.request;
+    if (takenOverAt === undefined || !used) return;
+    const strays = strayEntries(store.index, { ...this.survey, ownFile }, used, takenOverAt);
+    store.add(strays);
+    for (const path of Object.keys(strays))
+      this.unsettled.set(path, fileProblem(path, store, { decision: 'conflict', own: ownFile(path) }));
   }
 
   /** After xcatd has started with the files that arrived in /opt/xcat, or has failed to. */
@@ -186,10 +211,13 @@ class Run {
     // A start must not wait for the package manager unless its answer matters.
     const isInQuestion = (path: string) => {
       const saved = this.store.index.files[path];
-      return saved?.version !== versionOf(files.state(path)) && (isInXcat(path) || saved?.packaged !== undefined);
+      if (saved?.version === versionOf(files.state(path))) return false;
+      const mayBeKept = files.state(path) !== undefined && (saved?.version === absent || isSoftwarePath(path));
+      return mayBeKept || isInXcat(path) || saved?.packaged !== undefined;
     };
     const packaged = occasion === 'save' ? this.survey.paths : this.survey.paths.filter(isInQuestion);
-    return { files, ownFile: await ownFileReader(packaged, files, this.record, exclusions, deadline) };
+    const ownFile = await ownFileReader(packaged, files, this.store.index.files, this.record, exclusions, deadline);
+    return { files, ownFile };
   }
 
   /** A choice applies to the conflicts that the administrator has seen, so a start discards it. */
@@ -232,6 +260,7 @@ class Run {
         areAccountsSettled: accounts !== undefined || (lastRun?.areAccountsSettled === true && !!store.index.accounts),
         unsavedAccounts: unsavedAccounts === store.index.accounts ? undefined : unsavedAccounts,
         hasUntestedCode: Object.keys(record.untested).length > 0,
+        takenOverAt: this.takenOverAt,
         mountPoints: [...new Set([...(lastRun?.mountPoints ?? []), ...this.mountPoints])],
         listing: ofSaving.listing && { ...ofSaving.listing, accountConflicts },
         watched: ofSaving.watched,

@@ -30,6 +30,8 @@ export interface StoredFiles {
   readonly accounts?: SavedAccounts | undefined;
   /** The account files that a synclist distributes. */
   readonly distributed: readonly string[];
+  /** The paths and patterns in which the active node has looked for files. Release 0.13.0 did not record them. */
+  readonly searched?: readonly string[] | undefined;
 }
 
 export interface Index extends StoredFiles {
@@ -67,6 +69,7 @@ export class Store {
   private readonly indexFile: string;
   private readonly contents: string;
   private hasNewContents = false;
+  private hasNewEntries = false;
 
   /** Throws system errors. */
   constructor(readonly directory: string) {
@@ -75,7 +78,7 @@ export class Store {
     const text = readLocalFile(this.indexFile);
     const index = ifValid<Index>(tryParseJson(text), indexFields);
     if (text !== undefined && !index) throw new Error(`${this.indexFile} is damaged: restore it, or delete it`);
-    this.index = index ?? { origin: randomUUID(), revision: '', files: {}, parents: {}, distributed: [] };
+    this.index = index ?? { origin: randomUUID(), revision: '', files: {}, parents: {}, distributed: [], searched: [] };
   }
 
   contentFile({ content }: FileState): string {
@@ -107,16 +110,23 @@ export class Store {
     return digest;
   }
 
+  /** Adds entries that have no content. The next commit writes them. */
+  add(files: StoredFiles['files']): void {
+    this.index = { ...this.index, files: { ...this.index.files, ...files } };
+    this.hasNewEntries ||= Object.keys(files).length > 0;
+  }
+
   /** Writes the index if anything has changed, and deletes the contents that it no longer names. @throws as runOk; system errors. */
   async commit(stored: StoredFiles, deadline: Deadline): Promise<void> {
     const next = { ...this.index, ...stored, boot: bootId() };
-    if (JSON.stringify(next) === JSON.stringify(this.index) && !this.hasNewContents) return;
+    if (JSON.stringify(next) === JSON.stringify(this.index) && !this.hasNewContents && !this.hasNewEntries) return;
     mkdirSync(this.contents, { recursive: true, mode: 0o700 });
     if (this.hasNewContents) await runOk('sync', ['--file-system', this.contents], { deadline });
     const index = { ...next, revision: randomUUID() };
     await replaceFile(this.indexFile, JSON.stringify(index), 0o600);
     this.index = index;
     this.hasNewContents = false;
+    this.hasNewEntries = false;
     this.deleteUnusedContents();
   }
 

@@ -1,6 +1,6 @@
 import type { AccountConflict } from './accounts/settle';
-import type { Unsettled } from './report';
-import type { Decision, OwnFile, SavedFile } from './rule';
+import type { Choice, Unsettled } from './report';
+import { type Decision, mayBeTaken, type OwnFile, type SavedFile } from './rule';
 import type { FileUse } from './scan';
 import type { Store } from './store';
 
@@ -16,26 +16,31 @@ type Obstacle =
   | { readonly putBack: string };
 
 export function fileProblem(name: string, store: Store, obstacle: Obstacle): Unsettled {
-  const { state, uses = [], stays } = store.index.files[name] ?? {};
+  const saved = store.index.files[name];
+  const { state, uses = [] } = saved ?? {};
   const file = { name, uses, savedCopy: state?.kind === 'file' ? store.contentFile(state) : undefined };
   if ('error' in obstacle) return { ...file, reason: `could not be installed: ${obstacle.error}`, choices: [] };
   if ('putBack' in obstacle) {
     const reason = "was put back, because xcatd did not start with the management node's files";
     return { ...file, ...obstacle, reason, choices: ['take', 'keep'] };
   }
-  if (stays || obstacle.own.stays)
-    return {
-      ...file,
-      reason: "differs from the management node's, and is this host's own configuration",
-      choices: ['keep'],
-    };
+  const { decision, own } = obstacle;
+  const choices: Choice[] = saved && mayBeTaken(saved, own) ? ['take', 'keep'] : ['keep'];
+  if (!state) return { ...file, reason: surplusReason(saved, own), choices, isSurplus: true };
+  if (!choices.includes('take'))
+    return { ...file, reason: "differs from the management node's, and stays on each host", choices };
   const reasons = {
-    conflict: state
-      ? 'has a version that the management node never had'
-      : 'was edited here, and deleted on the management node',
+    conflict: 'has a version that the management node never had',
     outdated: "is from another version of its package than the management node's",
   };
-  return { ...file, reason: reasons[obstacle.decision], choices: ['take', 'keep'] };
+  return { ...file, reason: reasons[decision], choices };
+}
+
+/** For a file that the management node lacks. */
+function surplusReason(saved: SavedFile | undefined, own: OwnFile): string {
+  if (!saved?.earlier) return 'is a file that the management node never had';
+  if (mayBeTaken(saved, own)) return 'was edited here, and deleted on the management node';
+  return `was deleted on the management node, but ${own.packaged === undefined ? 'not' : 'belongs to a package'} here`;
 }
 
 /** `distributed` has the account files that a synclist names. */

@@ -44,6 +44,7 @@ export async function findUsedPaths(
   const places = signals.flatMap((path) => realOf(path) ?? []);
   return {
     paths: [...named.values(), { path: xcatRoot, use: 'program' }, ...(credentials ?? [])],
+    patterns,
     isComplete: fileTables.every((table) => table in tables) && unread.length === 0 && credentials !== undefined,
     localLists: places.filter((path) => !isBelow(path, skipped)),
     sharedLists: places.filter((path) => isBelow(path, skipped)),

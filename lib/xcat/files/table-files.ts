@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
-import { isNetworkMount, type Mount, mountOf, readMounts, resolveSymlinks } from '../../host/storage/mounts';
-import { isPseudo } from '../../host/storage/submounts';
+import { type Mount, mountOf, readMounts, resolveSymlinks } from '../../host/storage/mounts';
+import { isKnownLocal, isPseudo } from '../../host/storage/submounts';
 import { isRowEnabled, type Row, siteOf } from '../client';
 import { pathsInValue } from '../data-paths';
 import { type ServedDirectories, servedDirectories } from '../directories';
@@ -177,14 +177,14 @@ function describeRows(tables: TableRows, table: string): DescribedRow[] {
 }
 
 /**
- * The mount points whose files belong neither to this host nor to the shared storage: network storage, which may hang, mounted media,
- * and pseudo file systems.
+ * The mount points whose files belong neither to this host nor to the shared storage: what is not known to be local and so may hang,
+ * mounted media, and pseudo file systems.
  */
 export function foreignMounts(directory: string, mounts: readonly Mount[] = readMounts()): string[] {
   const real = resolveSymlinks(mounts, directory);
   const device = mountOf(mounts, real)?.device;
   return mounts
-    .filter((mount) => isNetworkMount(mount) || isPseudo(mount) || ['autofs', 'iso9660', 'udf'].includes(mount.type))
+    .filter((mount) => !isKnownLocal(mount, mounts) || isPseudo(mount) || ['iso9660', 'udf'].includes(mount.type))
     .filter((mount) => mount.device !== device && !isBelow(real, [mount.mountPoint]))
     .map(({ mountPoint }) => mountPoint);
 }

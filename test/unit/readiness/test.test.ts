@@ -143,12 +143,18 @@ test('files and settings that only the active node lacks do not affect readiness
     routes: [],
     servesTime: { '10.88.0.0/24': false },
   };
-  const lacking = { synclists: {}, xcat: {}, credentials: {} };
+  const lacking = { xcat: {}, credentials: {} };
   t.same((await tested({ comparison: comparison(active, lacking) })).reasons, []);
   const mixed = { synclists: { '/etc/passwd': 'x' }, credentials: { '~bob/.xcat': 'd' } };
   t.same((await tested({ comparison: comparison(active, mixed) })).reasons, [
     'nodes-synclists: /etc/passwd differs on mn2 (its report is 60 s old)',
     'nodes-credentials: ~bob/.xcat is missing on mn1 (its report is 60 s old)',
+  ]);
+});
+
+test('a source of a synclist that only the passive node has affects readiness', async (t) => {
+  t.match((await tested({ comparison: comparison({ node: 'mn2' }, { synclists: {} }) })).reasons, [
+    /^nodes-synclists: \/etc\/passwd is missing on mn2/,
   ]);
 });
 

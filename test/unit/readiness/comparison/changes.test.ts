@@ -65,8 +65,8 @@ test("the search covers the synclists' sources, and never enters the shared path
   const { world, hasChanged } = await host(t);
   await hasChanged();
   t.match(world.searches.map((words) => words.join(' ')).sort(), [
-    /^-H \/etc -path .*-path \/etc\/hosts -prune/,
-    /^-H \/opt\/xcat \/srv\/sync -path .*-path \/install -prune/,
+    /^\/etc -path .*-path \/etc\/hosts -prune/,
+    /^\/opt\/xcat \/srv\/sync -path .*-path \/install -prune/,
   ]);
 });
 
@@ -89,7 +89,7 @@ test('slow searches of /opt/xcat pause for a few minutes at most, and do not del
     setUptime(1000 + pause);
     world.searches = [];
     await noticeChanges(scope, false, false, minute());
-    return world.searches.map((words) => words[1]).sort();
+    return world.searches.map((words) => words[0]).sort();
   };
   t.strictSame(await searchedAfter([0.02, 0.2], 21), ['/etc', '/opt/xcat'], 'one slow search');
   t.strictSame(await searchedAfter([0.2, 0.2], 21), ['/etc']);

@@ -360,3 +360,19 @@ test('the networks to compare come from the networks table and site.mnroutenames
   const site = [{ key: 'mnroutenames', value: 'other, ours' }];
   t.same(networksToReach({ networks, routes, site }), ['10.1.0.0/16', '10.8.0.0/16', 'fd00::/64']);
 });
+
+test('a file with rules of sudo that only the passive host has is a warning, with a command that names it', async (t) => {
+  const rules = filled('/etc/sudoers.d/old /etc/sudoers.d/old.disabled', 'rule');
+  const [found] = (await findings(t, {}, rules)).filter(({ severity }) => severity === 'warning');
+  t.match(findingText(found), /^\/etc\/sudoers.d\/old is missing on mn1.*still apply/s);
+  t.match(remedyText(found.remedy), /xcatha-setup sync \/etc\/sudoers.d\/old\b(?!\.)/);
+  t.match(await reported(t, rules, {}), [/^ok: files only on mn1/]);
+  t.strictSame(await reported(t, { '/etc/xcatha.ignore': '/etc/sudoers.d' }, rules), []);
+});
+
+test('a source on a FUSE mount is not read, and is named', async (t) => {
+  const mountinfo = '1 0 8:1 / / rw - ext4 /dev/sda1 rw\n2 1 0:9 / /mnt/cloud rw - fuse.rclone cloud: rw\n';
+  const [first, second] = ['one', 'two'].map((text) => ({ '/proc/self/mountinfo': mountinfo, '/mnt/cloud/a': text }));
+  const [found] = await findings(t, first, second, { sources: ['/mnt/cloud/a'] });
+  t.match(found, { severity: 'ok', evidence: 'not read, because it is not on a local disk: /mnt/cloud/a' });
+});

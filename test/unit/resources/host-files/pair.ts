@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { globMatcher } from '../../../../lib/readiness/comparison/compared-paths';
+import { globMatcher, loginPaths } from '../../../../lib/readiness/comparison/compared-paths';
 import { replaceMethod } from '../../replace-method';
 
 // Two hosts and their shared directory. The test's private /etc, /opt and so on are those of one host at a time.
@@ -72,6 +72,9 @@ export function hostPair(t: Test, files: Record<string, string> = {}) {
       { path: '/srv', use: 'source' },
       { path: '/opt/xcat', use: 'program' },
     ],
+    patterns: [] as string[],
+    /** Whether all tables have been read. */
+    isComplete: true,
     ignored: ['/etc/passwd'],
     isInstallingPackages: false,
     lines: [] as string[],
@@ -104,17 +107,30 @@ export function hostPair(t: Test, files: Record<string, string> = {}) {
       return pair;
     },
 
+    /** Deletes a file as the removal of its package would. */
+    uninstall(path: string) {
+      write(path, undefined);
+      delete packages[current][path];
+      return pair.install({});
+    },
+
     exclusions: () => ({
       skipped: ['/shared', '/srv/nfs'],
       isIgnored: globMatcher(pair.ignored),
       isLeftOut: (path) => path.endsWith('.xcatha-new'),
-      stays: globMatcher(['/srv/sshd_config']),
+      stays: globMatcher(['/srv/sshd_config', ...loginPaths]),
     }),
 
     /** With `steps`, the run is killed after so many changes. Returns the names that are reported. */
     async settle(occasion: string, steps = Infinity): Promise<string[]> {
       const note = (line: string) => void pair.lines.push(line);
-      const used = { paths: pair.used, isComplete: true, localLists: [], sharedLists: [] };
+      const used = {
+        paths: pair.used,
+        patterns: pair.patterns,
+        isComplete: pair.isComplete,
+        localLists: [],
+        sharedLists: [],
+      };
       stepsLeft = steps;
       try {
         await require(`${lib}/resources/host-files/settle`).settleHostFiles({
