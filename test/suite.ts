@@ -104,6 +104,7 @@ export const extended: readonly string[] = [
   'cluster/remove',
   'cluster/switching',
   'cluster/sync',
+  'cluster/spare',
   // Rare changes to a pair. cluster/adoption adds and retires an address.
   'cluster/address-change',
   'cluster/changed-parameters',
