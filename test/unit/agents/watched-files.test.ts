@@ -128,6 +128,14 @@ test('the start gives each file its own unit, including the one that site.bindco
     t.ok(units.includes(unit), unit);
 });
 
+test("under SELinux, root's public keys are watched through their directory", async (t) => {
+  const { commandsOfMonitor } = await activeNode(t);
+  mkdirSync('/sys/fs/selinux', { recursive: true });
+  appendFileSync('/sys/fs/selinux/enforce', '1');
+  const units = (await commandsOfMonitor()).join(' ').match(/xcatha-carry@root\S*/g);
+  t.strictSame(units, ['xcatha-carry@root-.ssh.path']);
+});
+
 test('a file on the shared storage is not watched, even if a link leads to it', async (t) => {
   await activeNode(t, { bindconf: '/shared/dns/named.conf' });
   mkdirSync('/root', { recursive: true });

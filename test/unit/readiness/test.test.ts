@@ -101,6 +101,21 @@ test('a healthy node is ready, and neither the database nor the virtual address 
   t.equal(new Set(asked).size, asked.length, 'each fact is queried once');
 });
 
+test('an enforcing node is not ready without its module, or while the shared data lacks labels', async (t) => {
+  const policy = { hasModule: true, hasEquivalence: true, mislabelled: [] };
+  const reasons = async (mode, labelFault, lacks = {}) => {
+    const known = { selinuxMode: mode, hostPolicy: { ...policy, ...lacks }, needs: { ...needs, labelFault } };
+    const facts = Object.entries(known).map(([name, value]) => [name, { known: value }]);
+    return (await tested(Object.fromEntries(facts))).reasons;
+  };
+  t.strictSame(await reasons('enforcing', undefined), []);
+  t.match(await reasons('enforcing', undefined, { hasModule: false }), [/^selinux: .* module xcatha$/]);
+  t.match(await reasons('enforcing', 'files'), [/^selinux: .* the shared data lacks labels$/]);
+  t.match(await reasons('enforcing at boot', 'disabled'), [/^selinux: .* mn2 has SELinux disabled$/]);
+  t.match(await reasons('enforcing', 'storage'), [/^selinux: .* cannot hold SELinux labels/]);
+  t.strictSame(await reasons('permissive', 'files', { hasModule: false }), [], 'a permissive one can take over');
+});
+
 test("DRBD's fence-peer handler is examined on the node that would need it", async (t) => {
   const { cluster } = await drbdFacts({ on: 'mn1', configuration: { hostname: 'mn1.example.org' } });
   t.match((await tested({ cluster })).reasons, [/^drbd-settings: the host name is mn1.example.org/]);
