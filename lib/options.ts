@@ -352,6 +352,13 @@ export const optionTable = {
     flags: '--replace',
     restore: 'stop the management node, set its present data aside on the same storage, restore, and start it again',
   },
+  takeBack: {
+    flags: '--take-back <path>',
+    restore:
+      "a path of --share, or a file or directory on the host's own disk, that goes back to the backup too; otherwise a registered pair keeps its own (repeatable)",
+    repeats: true,
+    resumesWith: 'same in any order',
+  },
   tables: {
     flags: '--tables',
     restore: "on the active node of a running pair: replace only xCAT's tables, after saving the present ones",
@@ -487,7 +494,9 @@ export interface RestoreRequest {
   readonly set?: string | undefined;
   /** The data set's paths other than xCAT's standard ones. */
   readonly shares: readonly string[];
-  /** Paths that the source lacks and that are on the shared directory already. They stay as they are. */
+  /** The hosts have been the pair's, and keep their accounts and files. New hosts get those of the backup. */
+  readonly hasSameHosts?: boolean | undefined;
+  /** The paths on the shared directory that stay as they are. */
   readonly kept: readonly string[];
   /** The records of the nodes that are still set up. */
   readonly records: readonly NodeRecord[];

@@ -27,6 +27,7 @@ export type StepId =
   | 'put-back'
   | 'restore-files'
   | 'restore-local'
+  | 'restore-host'
   | 'restore-missing'
   | 'restore-disarm'
   | 'restore-database'

@@ -19,10 +19,16 @@ import {
 const shell = (node: LabNode, line: string) => node.exec(['sh', '-c', `exec 2>&1; ${confirmed(line)}`], limit);
 
 test('damaged data on storage that both hosts mount is restored', async (t) => {
-  const site = await freshSite(t, 'backup-restore-healthy', { attach: 'symlink', words: ['--share', '/srv/site'] });
+  const site = await freshSite(t, 'backup-restore-healthy', {
+    attach: 'symlink',
+    words: ['--share', '/srv/site', '--share', '/srv/named'],
+  });
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   const { directory } = site;
-  await type(mn1, 'mkdir /srv/site /var/added; echo saved >/srv/site/state');
+  await type(
+    mn1,
+    'mkdir /srv/site /srv/named /var/added; echo saved | tee /srv/site/state /srv/named/state; useradd ann',
+  );
   for (const { name } of site.lab.nodes) await site.setUp(name);
   await site.waitActive('mn1');
   const before = await createSiteData(site, mn1);
@@ -30,7 +36,10 @@ test('damaged data on storage that both hosts mount is restored', async (t) => {
   await type(mn2, `cp -a /shared/backups ${backups}`);
   await type(mn1, 'xcatha-setup --share /var/added --yes');
   await type(mn2, 'xcatha-setup');
-  await type(mn1, `echo later | tee /srv/site/state /var/added/state /install/later ${directory}/var/own`);
+  await type(
+    mn1,
+    `echo later | tee /srv/site/state /srv/named/state /var/added/state /install/later ${directory}/var/own; userdel ann`,
+  );
 
   const [dryRun = '', restore = ''] = guideCommands('Damaged data');
   await type(mn1, 'crm configure property maintenance-mode=true');
@@ -50,12 +59,14 @@ test('damaged data on storage that both hosts mount is restored', async (t) => {
   await type(mn1, `echo damaged >${directory}/.xcatha/manifest.json`);
   t.match(stepsOf(await type(mn2, dryRun)).join(), 'is set aside [to do]', 'also with a damaged manifest');
 
-  await killRestore(mn2, 'links', '--replace');
+  await killRestore(mn2, 'links', '--replace --take-back /srv/named');
   t.match(await shell(mn1, restore), { code: 2, stdout: /restore on mn2 has not finished/ });
   await type(mn2, restore);
   const active = await site.waitActive();
   await assertRestored(t, site, active, before);
-  t.equal(await type(active, `cat /srv/site/state /var/added/state ${directory}/var/own`), 'saved\nlater\nlater\n');
+  t.equal(await type(active, `cat /srv/site/state /var/added/state ${directory}/var/own`), 'later\nlater\nlater\n');
+  t.equal(await type(active, 'cat /srv/named/state'), 'saved\n', 'only the path that is named goes back');
+  for (const node of [mn1, mn2]) t.notMatch(await node.readFile('/etc/passwd'), /^ann:/m, 'no deleted account returns');
   t.equal(await type(active, `test ! -e /install/later && cat ${directory}/before-restore.*/install/later`), 'later\n');
   const back = await shell(active, `xcatha-setup restore ${directory}/before-restore.* --replace`);
   t.match(back, { code: 2, stdout: /has no usable manifest/ }, 'there is no return to data that cannot start');

@@ -40,8 +40,15 @@ const ownWork = `set -e; mkdir -p /install/custom /install/prescripts /install/r
   printf %032d, 0 >/install/rhels9/x86_64/.fingerprint
   chtab osdistroname=rhels9-x86_64 osdistro.dirpaths=/install/rhels9/x86_64
   chtab imagename=gpu linuximage.pkglist=/install/custom/gpu.pkglist linuximage.template=/srv/gpu/gpu.tmpl
+  mkdir -p /srv/sync /etc/sudoers.d; echo saved | tee /srv/sync/edited /srv/sync/deleted; echo '#old' >/etc/sudoers.d/old
+  echo '#revoked' >>/root/.ssh/authorized_keys
+  printf '%s -> /tmp/\\n' '/srv/sync/*' /etc/sudoers.d/old /root/.ssh/authorized_keys >/install/custom/gpu.synclist
+  chtab imagename=gpu osimage.synclists=/install/custom/gpu.synclist
   useradd -m bob; install -d -o bob /home/bob/.xcat; echo key >/home/bob/.xcat/client-cred.pem
   useradd -m alice; install -d -o alice /home/alice/.xcat; install -o alice -m 600 /root/.xcat/ca.pem /home/alice/.xcat/client-cred.pem`;
+/** What the administrator changes after the backup. */
+const laterWork = `set -e; echo later >/srv/sync/edited; rm /srv/sync/deleted /etc/sudoers.d/old
+  sed -i /#revoked/d /root/.ssh/authorized_keys; usermod -L -e 1 alice`;
 const ownFiles =
   'find install/custom install/prescripts /srv/gpu /home/alice/.xcat -type f -printf "%p %u %m " -exec md5sum {} \\; | sort -k4';
 
@@ -110,6 +117,9 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
   });
 
   await t.test('without the storage, the errors point to xcatha-setup restore', async (t) => {
+    await type(mn2, laterWork);
+    // That has the changes saved.
+    await check(mn2);
     await loseStorage(site, mn2);
     await mn2.run(['mkdir', '-p', site.directory]);
     const failures = () => mn1.run(['crm_mon', '-1rf']);
@@ -145,7 +155,7 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
 
   await t.test('a restore that is killed can be rolled back', async (t) => {
     const own = await changed();
-    await killRestore(mn2, 'links');
+    await killRestore(mn2, 'links', '--take-back /srv/gpu/gpu.tmpl');
     await mn2.run(['xcatha-setup', 'rollback', '--yes'], limit);
     t.equal(await changed(), own, "the node's own files are as they were");
     t.equal(await type(mn2, `ls ${site.directory}`), '', 'the storage is empty again');
@@ -155,7 +165,7 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
   await t.test("the guide's commands bring the pair back, also after a kill", async (t) => {
     let planned: string[] = [];
     const output = await restoreInPlace(mn2, async () => {
-      await killRestore(mn2, 'restore-files');
+      await killRestore(mn2, 'restore-files', '--take-back /srv/gpu/gpu.tmpl');
       planned = JSON.parse(await mn2.run(['xcatha-setup', 'restore', backups, '--dry-run', '--json'], limit)).warnings;
     });
     const printed = output
@@ -176,12 +186,12 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
     await assertRestored(t, site, active, before);
     t.strictSame(await survey(site, active, site.lab.vip), served, "the site's services and data are unchanged");
     t.notMatch(output, /has no account bob|copy them to the other node/);
-    const onActive = 'stat -c %U /home/bob /home/bob/.xcat; cat /home/bob/.xcat/* /srv/gpu/*';
-    t.equal(
-      await type(active, onActive),
-      'bob\nbob\nkey\nsaved\nvim\n',
-      'the other host has the account and the files',
-    );
+    for (const node of [mn1, mn2]) {
+      t.equal(await type(node, 'cat /srv/gpu/*'), 'saved\nvim\n', `${node.name}: a named and a lost file come back`);
+      t.equal(await type(node, 'grep -r . /srv/sync'), '/srv/sync/edited:later\n', 'an edit and a deletion stay');
+      const revoked = 'ls /etc/sudoers.d; cat /root/.ssh/authorized_keys; true';
+      t.notMatch(await type(node, revoked), /^old$|#revoked/m, "so do those of the host's own files");
+    }
     t.match(output, /make this again: \/install\/rhels9\/x86_64: installation media/);
     t.match(output, /\/install\/rhels9\/x86_64 \(osdistro\.dirpaths of rhels9-x86_64\) is missing/);
     t.equal(await listOwnFiles(), saved, "the site's own files");

@@ -22,6 +22,8 @@ Examples:
     xcatha-setup restore /var/backups/xcat --tables --only-nodes 'cn[01-20],gpu'
   After damage to the shared data, on the active node; the present data is set aside:
     xcatha-setup restore /var/backups/xcat --replace
+  The same, if a path of --share is damaged too:
+    xcatha-setup restore /var/backups/xcat --replace --take-back /var/spool/slurmctld
   After the loss of the shared disk, with an empty file system on a new one:
     xcatha-setup restore /var/backups/xcat --device /dev/mapper/new
   Onto other empty storage, or on new hosts:

@@ -12,7 +12,6 @@ import { Deadline } from '../../ocf/deadline';
 import { succeeds, tryCall } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { keyFromCorosync, onlyReadable } from '../../pacemaker/attribute-records';
-import { hostRecordFile } from '../../resources/host-files/host-record';
 import { startedState } from '../../resources/services/started-services';
 import { noteNodeNetworks } from '../../resources/vip/ssh-source';
 import { virtualAddressesHere } from '../../resources/vip/state';
@@ -328,7 +327,6 @@ export async function stopComparing(deadline: Deadline): Promise<void> {
   await stopTrigger('xcatha-answer.path', deadline);
   await withdrawReport(deadline);
   resetPassiveWrites();
-  rmSync(hostRecordFile, { force: true });
   await withdrawReadiness(deadline);
   rmSync(stateDirectory, { recursive: true, force: true });
 }

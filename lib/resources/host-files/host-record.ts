@@ -19,6 +19,8 @@ export interface HostRecord {
   agreed: Record<string, string>;
   /** The revision of the index when this host last saved its files, once it had set its strays apart. */
   revision?: string;
+  /** By path, the `savedAt` of the entry that this host last had as the active node. */
+  savedAt?: Record<string, number>;
   accounts?: AgreedAccounts | undefined;
   /** By path, what this host had before files arrived in /opt/xcat with which xcatd has not started yet. */
   untested: Record<string, FormerFile>;
@@ -36,9 +38,14 @@ const keptLimit = { runs: 100, bytes: 256 * 1024 * 1024 };
 
 /** A record that is lost or damaged only means that fewer files are replaced. */
 export function readHostRecord(origin: string): HostRecord {
-  const text = tryCall(() => readLocalFile(hostRecordFile));
-  const record = ifValid<HostRecord>(tryParseJson(text), { origin: anyText, agreed: anyObject, untested: anyObject });
+  const record = storedHostRecord();
   return record?.origin === origin ? record : { origin, agreed: {}, untested: {} };
+}
+
+/** The record of whichever index this host has last worked with. Never throws. */
+export function storedHostRecord(): HostRecord | undefined {
+  const text = tryCall(() => readLocalFile(hostRecordFile));
+  return ifValid<HostRecord>(tryParseJson(text), { origin: anyText, agreed: anyObject, untested: anyObject });
 }
 
 /** Throws system errors. */

@@ -37,7 +37,7 @@ export async function ownFileReader(
   packaged: readonly string[],
   files: LocalFiles,
   saved: Readonly<Record<string, SavedFile>>,
-  { agreed }: Pick<HostRecord, 'agreed'>,
+  { agreed, savedAt }: Pick<HostRecord, 'agreed' | 'savedAt'>,
   { stays }: Exclusions,
   deadline: Deadline,
 ): Promise<(path: string) => OwnFile> {
@@ -48,6 +48,7 @@ export async function ownFileReader(
     return {
       version: versionOf(files.state(path)),
       agreed: agreed[path],
+      savedAt: savedAt?.[path],
       stays: isSoftware || stays(path) || isAccountFile(path) || undefined,
       ...ofPackage,
     };

@@ -18,6 +18,8 @@ export interface SavedFile extends Packaging {
   readonly version: string;
   /** Versions that the management node has had before. */
   readonly earlier?: readonly string[] | undefined;
+  /** When the management node got this version, in ms since 1970. Release 0.13.0 did not record it. */
+  readonly savedAt?: number | undefined;
   /** The file stays on each host, and is only compared. */
   readonly stays?: true | undefined;
 }
@@ -27,6 +29,8 @@ export interface OwnFile extends Packaging {
   readonly version: string;
   /** The version that this host last had in common with the management node. */
   readonly agreed?: string | undefined;
+  /** That of the version which this host last had as the active node. */
+  readonly savedAt?: number | undefined;
   readonly stays?: true | undefined;
 }
 
@@ -49,6 +53,8 @@ export function decide(saved: SavedFile | undefined, own: OwnFile): Decision {
   if (!saved) return 'save';
   if (saved.release !== own.release) return 'other-release';
   if (own.version === saved.version) return 'same';
+  // The index has gone back, as in a restore.
+  if ((own.savedAt ?? 0) > (saved.savedAt ?? Infinity)) return 'save';
   // Deleting one of xCAT's own files does not move.
   if (isPackagedDeletion(saved, own) && own.release !== undefined) return 'save';
   // The management node never had the file (strays.ts).
@@ -58,6 +64,14 @@ export function decide(saved: SavedFile | undefined, own: OwnFile): Decision {
     if (!hasKnownContent(saved, own)) return 'conflict';
   }
   return isInstallable(saved, own) ? 'install' : 'outdated';
+}
+
+/** The `savedAt` of the entry for a host's version. One that the host has not edited keeps its time: the other host may have a later one. */
+export function savingTime(former: SavedFile | undefined, own: OwnFile): number {
+  const { savedAt: ownTime = 0 } = own;
+  if (own.version === former?.version) return Math.max(former.savedAt ?? Date.now(), ownTime);
+  const afterFormer = (former?.savedAt ?? 0) + 1;
+  return own.version === own.agreed ? Math.max(afterFormer, ownTime) : Math.max(afterFormer, ownTime + 1, Date.now());
 }
 
 function isKnown(saved: SavedFile, own: OwnFile): boolean {

@@ -4,7 +4,7 @@ import { type FileState, type LocalFiles, versionOf } from './file-state';
 import { isAccountFile, isInXcat, movesAccounts } from './own-files';
 import { isInstallingPackages } from './packaging';
 import type { SettleRequest } from './request';
-import { absent, type OwnFile } from './rule';
+import { absent, type OwnFile, savingTime } from './rule';
 import { entryLimit, type FileUse, type Survey } from './scan';
 import { nextVersion, type Store, type StoredFile, type StoredFiles } from './store';
 
@@ -66,7 +66,7 @@ export class Saving {
   /** The entry for this host's version. It is the `stored` one if that version cannot be saved now. */
   private ownEntry(path: string, stored: StoredFile | undefined, uses: readonly FileUse[]): StoredFile | undefined {
     const state = this.own.files.state(path);
-    const { agreed: _, ...own } = this.own.ownFile(path);
+    const { agreed, ...own } = this.own.ownFile(path);
     const former = stored?.release === own.release ? stored : undefined;
     // Deleting one of xCAT's own files does not move.
     if (!state && own.release !== undefined && own.packaged !== undefined) return undefined;
@@ -75,7 +75,9 @@ export class Saving {
     if (own.version !== former?.version && isInXcat(path) && this.waitsForUpgrade()) return stored;
     const saved = state && this.withSavedContent(path, state);
     if (state && !saved) return stored;
-    return nextVersion(former, { ...own, version: versionOf(saved), state: saved, uses });
+    const version = versionOf(saved);
+    const savedAt = savingTime(former, { ...own, agreed, version });
+    return nextVersion(former, { ...own, version, savedAt, state: saved, uses });
   }
 
   private waitsForUpgrade(): boolean {

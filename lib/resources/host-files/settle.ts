@@ -177,8 +177,11 @@ class Run {
     // What was agreed on stays true while xCAT does not read a file.
     for (const [path, version] of Object.entries(record.agreed))
       if (version === absent || isBesideCredentials(path)) delete record.agreed[path];
-    for (const [path, { version }] of Object.entries(store.index.files)) {
-      if (!unsettled.has(path)) record.agreed[path] = version;
+    record.savedAt = Object.fromEntries(Object.entries(record.savedAt ?? {}).filter(([path]) => path in record.agreed));
+    for (const [path, { version, savedAt = 0 }] of Object.entries(store.index.files)) {
+      if (unsettled.has(path)) continue;
+      record.agreed[path] = version;
+      record.savedAt[path] = savedAt;
     }
   }
 

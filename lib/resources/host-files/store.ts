@@ -66,7 +66,7 @@ export function storeDirectory(directory: string): string {
 /** Contents are named by their digest, and written before the index that names them. So a crash leaves the former state whole. */
 export class Store {
   index: Index;
-  private readonly indexFile: string;
+  readonly indexFile: string;
   private readonly contents: string;
   private hasNewContents = false;
   private hasNewEntries = false;
@@ -120,14 +120,19 @@ export class Store {
   async commit(stored: StoredFiles, deadline: Deadline): Promise<void> {
     const next = { ...this.index, ...stored, boot: bootId() };
     if (JSON.stringify(next) === JSON.stringify(this.index) && !this.hasNewContents && !this.hasNewEntries) return;
-    mkdirSync(this.contents, { recursive: true, mode: 0o700 });
-    if (this.hasNewContents) await runOk('sync', ['--file-system', this.contents], { deadline });
+    await this.flushContents(deadline);
     const index = { ...next, revision: randomUUID() };
     await replaceFile(this.indexFile, JSON.stringify(index), 0o600);
     this.index = index;
     this.hasNewContents = false;
     this.hasNewEntries = false;
     this.deleteUnusedContents();
+  }
+
+  /** @throws as runOk; system errors. */
+  async flushContents(deadline: Deadline): Promise<void> {
+    mkdirSync(this.contents, { recursive: true, mode: 0o700 });
+    if (this.hasNewContents) await runOk('sync', ['--file-system', this.contents], { deadline });
   }
 
   /** Throws system errors. */

@@ -21,7 +21,7 @@ export const sshSocketPort = 10922;
 const table = 'xcatha_ssh';
 /** The environment of xcatha-ssh@.service, in `sshDirectory`. */
 const settingsName = 'settings';
-const savedName = 'ssh-host-keys';
+export const hostKeysRecordName = 'ssh-host-keys';
 const ruleLoadingLimitMs = 30_000;
 
 /** The texts of the management node's private host keys, and of their certificates. */
@@ -42,12 +42,12 @@ export async function localHostKeys(deadline: Deadline): Promise<HostKeys> {
 
 /** @throws Failure `storage-*`. */
 export async function savedHostKeys(savedState: SavedState): Promise<HostKeys | undefined> {
-  return ifValid<HostKeys>(await savedState.read(savedName), { keys: anyList, certificates: anyList });
+  return ifValid<HostKeys>(await savedState.read(hostKeysRecordName), { keys: anyList, certificates: anyList });
 }
 
 /** Saves the keys for the other nodes; undefined removes them. @throws Failure `storage-*`. */
 export function saveHostKeys(keys: HostKeys | undefined, savedState: SavedState): Promise<void> {
-  return keys ? savedState.write(savedName, keys) : savedState.remove(savedName);
+  return keys ? savedState.write(hostKeysRecordName, keys) : savedState.remove(hostKeysRecordName);
 }
 
 /** Returns the files that `sshDirectory` must hold. The settings come last, because the socket starts only if they exist. */

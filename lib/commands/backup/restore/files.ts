@@ -13,6 +13,7 @@ import { incomingDirectory, removeStagingDirectory } from '../../../changes/tran
 import { killExtraction } from '../../../host/files/archive';
 import { isBelow } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';
+import { escapeGlob } from '../../../host/storage/submounts';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
 import { savedStateDirectory } from '../../../resources/saved-state/saved-state';
@@ -27,6 +28,7 @@ import { unpackedImagesFile } from '../../../xcat/records/unpacked-images';
 import { copyDataStep, type DataUndo, isDataCreatedHere, newManifest } from '../../setup/steps/data';
 import { pieceKey } from '../format';
 import { keptBootFileWarnings, renewBootFiles } from './boot-files';
+import { keepHostState } from './host-state';
 import { writeMissingChecksums } from './image-checksums';
 import { removeTree, restoreMedia, unpackedImages } from './media';
 import { archiveSize, type RestoreDetails, restoredPaths, unpackArchive } from './source';
@@ -94,7 +96,10 @@ interface FilesMemo {
   readonly placed: readonly string[];
 }
 
-const accountsNotice = "give both hosts the backup's accounts: deleted accounts return, and users' passwords go back";
+function accountsPlan({ backup, hasSameHosts }: RestoreDetails): string[] {
+  const hasAccounts = !hasSameHosts && backup?.siteFiles?.hasAccounts;
+  return hasAccounts ? ["give both hosts the backup's accounts, with the passwords of that time"] : [];
+}
 
 /** Extracts the archives into a staging directory, and then renames each path into place. */
 export const restoreFilesStep: Step<FilesMemo> = {
@@ -116,7 +121,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
     const todo = StepPlan.todo(
       ...plan,
       ...(bootTrees(restore).length > 0 ? [`extract boot.tar: ${bootArchiveText(restore)}`] : []),
-      ...(restore.backup?.siteFiles?.hasAccounts ? [accountsNotice] : []),
+      ...accountsPlan(restore),
       'cancel the installations and other destructive steps in boot files and DHCP entries',
       ...records.map((record) => `write ${nodeRecordFile(directory, record.node).path}`),
       `write ${directory}/.xcatha/manifest.json`,
@@ -149,6 +154,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
       await makeParents(path, directory);
       await moveTree(staging + path, directory + path);
     }
+    await keepHostState(restore, directory);
     await restoreMedia(restore, directory, staging, work.stop);
     const copied = attachmentPaths(localPathsContext(context));
     await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
@@ -204,7 +210,13 @@ async function problemsOf(context: SetupContext): Promise<string[]> {
     if (place !== savedStateDirectory(directory) && (await existsOnStorage(directory, place)))
       problems.push(inTheWay(place));
   const own = await localSize(context.journal.isDone('data') ? [] : localPathsContext(context).attachments);
-  const needed = (restore.backup?.files ?? []).filter((name) => name !== 'boot.tar' || bootTrees(restore).length > 0);
+  const unneeded = [
+    ...(bootTrees(restore).length > 0 ? [] : ['boot.tar']),
+    ...Object.keys(restore.backup?.trees ?? {}).filter(
+      (name) => !archivesOf(restoredPaths(restore), restore).includes(name),
+    ),
+  ];
+  const needed = (restore.backup?.files ?? []).filter((name) => !unneeded.includes(name));
   const sizes = needed.filter((name) => !pieceKey(name)).map((name) => archiveSize(restore, name));
   if (restore.media) sizes.push(archiveSize(restore.media, 'install.tar'));
   if (restore.images) sizes.push(archiveSize(restore.images, 'boot.tar'));
@@ -217,12 +229,20 @@ function stagingPlace(directory: string, node: string): string {
   return incomingDirectory(directory, `${node}.restore`);
 }
 
+function archivesOf(paths: readonly string[], { backup }: RestoreDetails): string[] {
+  const archives = Object.entries(backup?.trees ?? {});
+  return archives.filter(([, trees]) => trees.some((one) => paths.includes(one))).map(([name]) => name);
+}
+
 async function extract(paths: readonly string[], staging: string, work: StepRun<FilesMemo>): Promise<void> {
-  const { path, backup } = restoreDetails(work.context);
-  const needed = Object.entries(backup?.trees ?? {}).filter(([, trees]) => trees.some((one) => paths.includes(one)));
+  const restore = restoreDetails(work.context);
+  const kept = (restore.backup?.trees['shares.tar'] ?? [])
+    .filter((path) => restore.kept.includes(path))
+    .map(escapeGlob);
   await removeStaging(staging);
   await runOk('mkdir', ['-p', staging]);
-  for (const [name] of needed) await unpackArchive({ path, backup }, name, staging, 'numbers', work.stop);
+  for (const name of archivesOf(paths, restore))
+    await unpackArchive(restore, name, staging, 'numbers', work.stop, kept);
 }
 
 async function removeStaging(staging: string): Promise<void> {

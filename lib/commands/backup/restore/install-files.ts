@@ -24,6 +24,8 @@ export interface FileChanges {
 export interface ProtectedPaths {
   /** Paths at and below which the restore adds what the host lacks, but replaces nothing that it has. */
   readonly fixed: readonly string[];
+  /** The administrator's exceptions from those. */
+  readonly named?: readonly string[];
   /** Paths at and below which the restore neither adds nor replaces anything. */
   readonly skipped: readonly string[];
 }
@@ -47,7 +49,7 @@ export async function diffExtracted(staging: string, protectedPaths: ProtectedPa
 async function compareEntry(
   path: string,
   staging: string,
-  { fixed, skipped }: ProtectedPaths,
+  { fixed, named = [], skipped }: ProtectedPaths,
 ): Promise<keyof FileChanges | 'directory' | 'same'> {
   if (leadsIntoAny(dirname(path), skipped) || isBelow(path, skipped)) return 'refused';
   const saved = lstatSync(staging + path);
@@ -55,7 +57,7 @@ async function compareEntry(
   if (!own) return 'created';
   if (saved.isDirectory() && (own.isDirectory() || isTrustedLink(path, own, skipped))) return 'directory';
   if (await isSame(staging + path, saved, path, own)) return 'same';
-  if (own.isDirectory() || saved.isDirectory() || isBelow(path, fixed)) return 'refused';
+  if (own.isDirectory() || saved.isDirectory() || (isBelow(path, fixed) && !isBelow(path, named))) return 'refused';
   return 'replaced';
 }
 

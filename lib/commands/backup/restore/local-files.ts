@@ -5,6 +5,7 @@ import { type SetupContext, type Step, type StepIo, StepPlan } from '../../../ch
 import { type Message, shortListText, warning } from '../../../findings/finding';
 import { remedy } from '../../../findings/remedy';
 import { killExtraction, withScratchDirectory } from '../../../host/files/archive';
+import { findPaths } from '../../../host/files/find';
 import { listDir } from '../../../host/files/local-file';
 import { entryExists, isBelow, unusedPath } from '../../../host/files/paths';
 import { runOk } from '../../../host/programs/run';
@@ -12,7 +13,8 @@ import { shellWord } from '../../../host/programs/shell-word';
 import { bytesText, freeSpace } from '../../../host/storage/directory';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
-import { isAccountFile } from '../../../resources/host-files/own-files';
+import { setSavingTimes } from '../../../resources/host-files/continuation';
+import { accountFiles, isAccountFile } from '../../../resources/host-files/own-files';
 import { webDirectories } from '../../../resources/services/web-configuration';
 import { xcatDirectories } from '../../../xcat/directories';
 import { foreignMounts } from '../../../xcat/files/table-files';
@@ -21,10 +23,13 @@ import { systemPaths } from '../selection';
 import { restoreDetails } from './files';
 import { diffExtracted, type FileChanges, installFiles, type ProtectedPaths, rollBackFiles } from './install-files';
 import { archiveSize, unpackArchive } from './source';
+import { suppliedChanges } from './supplied-files';
+import { localTakenBack } from './take-back';
 
 const stateDirectory = '/var/lib/xcatha';
 const staging = join(stateDirectory, 'restoring');
 const freeSpaceMs = 60_000;
+const recordMs = 60_000;
 
 const shortList = (paths: readonly string[]) => shortListText(paths, 50);
 
@@ -34,6 +39,8 @@ interface LocalMemo {
   /** When the first file was written, in ISO 8601. */
   readonly since: string;
   readonly changes: FileChanges;
+  /** The files of --take-back. */
+  readonly takenBack?: readonly string[];
 }
 
 /** The files that xCAT uses outside the shared data. They go onto this node's own disk. */
@@ -45,7 +52,8 @@ export const restoreLocalFilesStep: Step<LocalMemo> = {
 
   async check(context) {
     if (context.journal.isDone('restore-local')) return StepPlan.done('done by an earlier run');
-    const { backup } = restoreDetails(context);
+    const { backup, hasSameHosts } = restoreDetails(context);
+    const extracted = hasSameHosts ? namedPaths(context) : (backup?.siteFiles?.local ?? []);
     const size = archiveSize(restoreDetails(context), 'local.tar');
     const free = await freeSpace(dirname(stateDirectory), Deadline.in(freeSpaceMs));
     if (free.bytes < size && !entryExists(staging))
@@ -53,8 +61,10 @@ export const restoreLocalFilesStep: Step<LocalMemo> = {
         `${stateDirectory} has ${bytesText(free.bytes)} free, local.tar needs ${bytesText(size)}: free some space`,
       );
     const plan = StepPlan.todo(
-      `extract local.tar: ${shortList(backup?.siteFiles?.local ?? [])}`,
-      `keep each file that it replaces in ${copiesPlace(context)}`,
+      ...(hasSameHosts ? [`take from local.tar what ${context.node} lacks, unless it may have been deleted`] : []),
+      ...(extracted.length > 0
+        ? [`extract local.tar: ${shortList(extracted)}`, `keep each file that it replaces in ${copiesPlace(context)}`]
+        : []),
     );
     const warnings: Message[] = [];
     const io = { stop: new AbortController().signal, warn: (text: Message) => void warnings.push(text) };
@@ -71,13 +81,18 @@ export const restoreLocalFilesStep: Step<LocalMemo> = {
     await note({ ...begun, changes: { created: [], replaced: [], refused: [] } });
     ensureDirSync(staging, 0o700);
     const changes = await extractAndCompare(staging, context, work);
-    await note({ ...begun, changes });
+    const named = namedPaths(context).map((path) => staging + path);
+    const found = await findPaths(named.filter(entryExists), {}, stop);
+    const takenBack = found.map((path) => path.slice(staging.length)).filter((path) => !isBelow(path, changes.refused));
+    await note({ ...begun, changes, takenBack });
     await installFiles(changes, staging, begun.copies, stop);
+    await setSavingTimes(takenBack, Date.now(), Deadline.in(recordMs));
     removeStaging();
   },
 
-  async undo({ memo: { changes, copies, since }, warn }) {
+  async undo({ memo: { changes, copies, since, takenBack = [] }, warn }) {
     removeStaging();
+    await setSavingTimes(takenBack, 0, Deadline.in(recordMs));
     const modified = await rollBackFiles(changes, copies, since);
     if (modified.length === 0) return;
     const former = entryExists(copies) ? `; the former files are in ${copies}` : '';
@@ -96,19 +111,32 @@ async function extractAndCompare(
   await unpackArchive(restoreDetails(context), 'local.tar', top, 'names', stop);
   dropRootKeys(top);
   await disownUnknownUsers(top, context, warn);
-  const changes = await diffExtracted(top, limitsOf(context));
+  const { hasSameHosts } = restoreDetails(context);
+  const differences = await diffExtracted(top, limitsOf(context));
+  const changes = hasSameHosts ? suppliedChanges(differences, top, context) : differences;
   const { moving = [], hasAccounts } = restoreDetails(context).backup?.siteFiles ?? {};
   const { created, replaced } = changes;
   const written = [...created, ...replaced].filter((path) => !isBelow(path, moving));
-  const refused = changes.refused.filter((path) => !isBelow(path, moving) && !(isAccountFile(path) && hasAccounts));
+  const arrivesAtStart = (path: string) =>
+    !hasSameHosts && (isBelow(path, moving) || (isAccountFile(path) && hasAccounts));
+  const refused = changes.refused.filter((path) => !arrivesAtStart(path) && (!hasSameHosts || !isAccountFile(path)));
   // A dry run prints the same warnings, so they must not say that anything has happened.
   if (replaced.length > 0)
     warn(`the restore replaces these on ${node}, and keeps copies in ${copiesPlace(context)}: ${shortList(replaced)}`);
   if (refused.length > 0)
-    warn(`these stay as they are on ${node}, although ${archive} has another version: ${shortList(refused)}`);
+    warn(
+      warning(
+        `these are not restored on ${node}, although ${archive} has another version: ${shortList(refused)}`,
+        'to restore one of them, add --take-back with its path',
+      ),
+    );
   if (written.length > 0)
     warn(`the restore writes these only on ${node}; afterwards, copy them to the other node: ${shortList(written)}`);
   return changes;
+}
+
+function namedPaths(context: SetupContext): string[] {
+  return localTakenBack(restoreDetails(context), context.options);
 }
 
 function copiesPlace(context: SetupContext): string {
@@ -128,7 +156,8 @@ function limitsOf(context: SetupContext): ProtectedPaths {
       '/usr/share',
       ...webDirectories,
     ],
-    skipped: [...foreignMounts(directory), ...attachments.map(({ path }) => path)],
+    named: namedPaths(context),
+    skipped: [...foreignMounts(directory), ...attachments.map(({ path }) => path), ...accountFiles],
   };
 }
 
@@ -140,17 +169,18 @@ function dropRootKeys(top: string): void {
 
 /**
  * Gives root the files of users who have no account on this host, where their saved UID may belong to someone else. If they
- * move, they are left to the start, which adds the account first.
+ * move, they are left to the start, which adds the account first. On the pair's own hosts, the user has been deleted.
  */
 async function disownUnknownUsers(top: string, context: SetupContext, warn: StepIo['warn']): Promise<void> {
-  const siteFiles = restoreDetails(context).backup?.siteFiles;
+  const { backup, hasSameHosts } = restoreDetails(context);
+  const siteFiles = backup?.siteFiles;
   const homes = Object.entries(siteFiles?.homes ?? {});
   const known = await homesOf(
     homes.map(([user]) => user),
     warn,
   );
   for (const [user, home] of homes.filter(([name, place]) => !known.has(name) && entryExists(top + place))) {
-    if (siteFiles?.moving?.includes(join(home, '.xcat'))) {
+    if (hasSameHosts || siteFiles?.moving?.includes(join(home, '.xcat'))) {
       removeSync(top + home);
       continue;
     }

@@ -4,6 +4,7 @@ import { mustRunXcatHere } from '../../../changes/runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../../changes/runner/step';
 import type { Message } from '../../../findings/finding';
 import { isBelow } from '../../../host/files/paths';
+import { shellWord } from '../../../host/programs/shell-word';
 import { Deadline } from '../../../ocf/deadline';
 import { errorText } from '../../../ocf/failure';
 import { readTable } from '../../../xcat/client';
@@ -38,7 +39,8 @@ export function missingDataWarnings(
   const incomplete = copied.filter((tree) => trees.includes(tree));
   const doubts = doubtfulCopies({ backup });
   const { whole, partly } = pathsFromImages({ backup, kept, images });
-  const unchecked = backup?.tornShares ? [] : (backup?.trees['shares.tar'] ?? []);
+  const savedShares = backup?.trees['shares.tar'] ?? [];
+  const unchecked = backup?.tornShares ? [] : savedShares.filter((share) => !kept.includes(share));
   const removedPieces = [{ path, backup }, media, images, ...supplements.map(({ source }) => source)].flatMap((one) =>
     one ? missingPieces(one.path, one.backup?.files ?? []) : [],
   );
@@ -69,7 +71,7 @@ export function missingDataWarnings(
     ...about(removedPieces, 'these parts of the backup are missing, and their files are not restored'),
     ...excludedPathTexts(leftOut).map((text) => `the backup has left out ${text}`),
     ...kept
-      .filter((tree) => !doubts.has(tree))
+      .filter((tree) => !doubts.has(tree) && !savedShares.includes(tree))
       .map((tree) =>
         trees.includes(tree)
           ? `used as it is on the storage: ${tree}; the backup's files of it, such as postscripts, templates or boot files, are not restored, and stay in ${join(path, 'boot.tar')}`
@@ -81,7 +83,8 @@ export function missingDataWarnings(
 function unusedCopyText(tree: string, doubt: string, omitted: readonly string[]): string {
   const gaps = omitted.filter((path) => isBelow(path, [tree]));
   const moveBack = gaps.length > 0 ? `, and afterwards move back what it lacks: ${gaps.join(', ')}` : '';
-  return `used as it is on the storage: ${tree}; the backup's copy ${doubt}, so none of its files is restored; to restore that anyway, also move ${tree} aside in the shared directory${moveBack}`;
+  const option = `--take-back ${shellWord(tree)}`;
+  return `used as it is on the storage: ${tree}; the backup's copy ${doubt}, so none of its files is restored; to restore that anyway, add ${option}${moveBack}`;
 }
 
 /** Lists missing files while xCAT runs on the restored data. It only warns, since the rest of the data is needed anyway. */

@@ -5,7 +5,7 @@ import { sharedServiceDirectories } from '../../../resources/services/data/direc
 import { defaultPaths } from '../../../xcat/directories';
 import { recordsDirectory } from '../../../xcat/layout';
 import { manifestFile } from '../../../xcat/records/manifest';
-import { doubtfulCopies, type RestoreSource, restoredPaths } from './source';
+import { type RestoreSource, restoredPaths } from './source';
 
 const records = recordsDirectory('/');
 const manifest = manifestFile('/').path;
@@ -23,6 +23,8 @@ export interface DataSetPaths {
   /** xCAT's standard paths. */
   readonly standard: readonly string[];
   readonly shares: readonly string[];
+  /** The site's paths, which stay if the storage still has them. */
+  readonly staying?: readonly string[] | undefined;
   /** Further paths that will be replaced. */
   readonly returning?: readonly string[] | undefined;
 }
@@ -30,14 +32,14 @@ export interface DataSetPaths {
 /** Looks only at what exists, since the records may be damaged too. @throws Failure `storage-*`; Error. */
 export async function findOldData(
   source: RestoreSource,
-  { directory, standard, shares, returning = [] }: DataSetPaths,
+  { directory, standard, shares, staying = [], returning = [] }: DataSetPaths,
   deadline: Deadline,
 ): Promise<OldData> {
   const storage = sharedStorage(directory, deadline);
   const reusable = [...defaultPaths('isServed'), ...shares];
   const spared: string[] = [];
   for (const path of await existingPaths(storage, reusable))
-    if (doubtfulCopies(source).has(path) && !(await isEmpty(storage, path))) spared.push(path);
+    if (staying.includes(path) && !(await isEmpty(storage, path))) spared.push(path);
   const restored = restoredPaths({ ...source, kept: spared }).filter((path) => !isBelow(path, [records]));
   const replaced = await existingPaths(storage, [
     ...restored,

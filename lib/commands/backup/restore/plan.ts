@@ -19,6 +19,7 @@ import { restoredSite } from './boot-files';
 import { disarmTablesStep } from './disarm-tables';
 import { copyLocalDataStep, isPreview, localPathsContext, restoreDetails, restoreFilesStep } from './files';
 import { type GroupContext, lostResourceWarnings, startGroupStep, stopGroupStep } from './group';
+import { settleHostStep } from './host-state';
 import { restoreLocalFilesStep } from './local-files';
 import { replaceDiskStep } from './lost-disk';
 import { listMissingFilesStep, missingDataWarnings } from './missing-data';
@@ -63,6 +64,7 @@ const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
     step,
     amended(loadCsvStep, unlessUsed),
     onlyIf(isFromDump, disarmTablesStep),
+    settleHostStep,
     listMissingFilesStep,
   ],
   // A backup's tables name the virtual addresses already, and come back unchanged.

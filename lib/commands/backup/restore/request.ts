@@ -17,6 +17,7 @@ import { Journal } from '../../../journal/journal';
 import { Deadline, waitUntil } from '../../../ocf/deadline';
 import { wordsOf } from '../../../ocf/parameters';
 import type { OptionTexts, ReplacedDisk, SetupOptions } from '../../../options';
+import { storedHostRecord } from '../../../resources/host-files/host-record';
 import { readOwner } from '../../../resources/shared-data/owner';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { recordsDirectory, standardPaths } from '../../../xcat/layout';
@@ -40,6 +41,7 @@ import {
 import { isPlaceAside, newPlaceAside, readDataAside } from './set-aside';
 import type { RestoreDetails, RestoreSource } from './source';
 import { dumpVersionProblems } from './tables';
+import { stayingPaths, takeBackProblems } from './take-back';
 
 // A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
 
@@ -133,8 +135,9 @@ async function resume(
   if (device !== undefined && isDeviceGiven && parseFileSystem(options)?.device !== device)
     refuse(warning(`a restore onto ${device} was interrupted`, remedy`give that disk, or first run ${rollbackCmd}`));
   if (!begun.disk || journal.isDone('restore-disk')) await requireStillMounted(options);
+  const { takeBack } = journal.options;
   // The configuration file may name the old disk.
-  return { ...options, ...(begun.disk && diskOptions(begun.disk)), restore };
+  return { ...(takeBack && { takeBack }), ...options, ...(begun.disk && diskOptions(begun.disk)), restore };
 }
 
 /** The node may have rebooted since the run was interrupted. @throws Refusal. */
@@ -156,7 +159,7 @@ async function examineForNewDisk(
   // While the old data is attached, a question about the database server could hang on it.
   const { cluster, standard, problems, set, shares, records } = await examinePair(source, options, !dataSetInUse());
   refuse(...problems);
-  const paths = { directory: options.directory, standard, shares };
+  const paths = { directory: options.directory, standard, shares, staying: stayingPaths(source, options, true) };
   const { kept, warnings } = await examineEmptyDisk(disk.wanted, source, paths, cluster, stop);
   const completed = await withMediaSource(
     { ...source, warnings: [...(source.warnings ?? []), ...warnings] },
@@ -164,7 +167,7 @@ async function examineForNewDisk(
     stop,
   );
   const moved = records.map((record) => ({ ...record, filesystem: disk.wanted }));
-  return { ...completed, set, shares, kept, records: moved, disk };
+  return { ...completed, set, shares, kept, records: moved, disk, hasSameHosts: true };
 }
 
 /** In a dry run, an obstacle is returned instead of thrown, so that the plan can be read first. @throws Refusal; Failure `storage-*`. */
@@ -181,7 +184,8 @@ async function examine(
   const { cluster, standard, problems, ...ofPair } = await examinePair(source, options);
   const isReturn = isPlaceAside(path) && ownFileSystem === undefined;
   const earlier = isReturn ? await readDataAside(path, directory) : undefined;
-  const paths = { directory, standard, shares: ofPair.shares, returning: earlier?.paths };
+  const staying = stayingPaths(source, options, ofPair.hasSameHosts);
+  const paths = { directory, standard, shares: ofPair.shares, staying, returning: earlier?.paths };
   const oldData = await findOldData(source, paths, Deadline.in(factsMs));
   const target: RestoreTarget = {
     options,
@@ -221,10 +225,13 @@ async function examinePair(source: RestoreSource, options: SetupOptions, asksSer
   const standard = standardPaths(database);
   const shares = sharesAfterRestore(registered, backup).filter((share) => !standard.includes(share));
   const records = registered && set ? (backup?.records ?? []).map((record) => ({ ...record, set, directory })) : [];
-  const problems = await backupProblems(source, options, asksServer ? site.versions : undefined);
+  const problems: Message[] = await backupProblems(source, options, asksServer ? site.versions : undefined);
+  problems.push(...takeBackProblems(source, options));
   if (registered && set === undefined)
     problems.push(`${cluster.node} is not set up: run this on a node of ${groupId} that is`);
-  return { cluster, standard, problems, set, shares, records };
+  // After `remove --without-storage`, the hosts are still those of the backup.
+  const isFormerHost = storedHostRecord() !== undefined && backup?.records.some(({ node }) => node === cluster.node);
+  return { cluster, standard, problems, set, shares, records, hasSameHosts: Boolean(registered || isFormerHost) };
 }
 
 /** The cluster starts only the data set that its nodes have joined, and the tables must name its address. */

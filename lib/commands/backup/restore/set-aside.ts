@@ -24,6 +24,7 @@ import { dataSetInUse } from '../../../xcat/attached-data';
 import { relabel } from '../../../xcat/labels';
 import { recordsDirectory } from '../../../xcat/layout';
 import { type GroupContext, hasDataSteps, isGroupStopped } from './group';
+import { keepHostState } from './host-state';
 
 // A restore overwrites nothing. What it would replace is renamed into a new directory on the same storage, which takes no time and no
 // space. The records leave first and return last, so that the cluster can start nothing on a part of the data.
@@ -101,9 +102,12 @@ export const putBackStep: Step<DataAside, GroupContext> = {
   },
 
   async run({ context: { options, directory }, note, warn }) {
-    const { earlier } = options.restore ?? {};
+    const { restore } = options;
+    const earlier = restore?.earlier;
     if (!earlier) return;
     await note(earlier);
+    // The records return last, and the cluster can start on them at once.
+    if (await existsOnStorage(directory, earlier.place + records)) await keepHostState(restore, earlier.place);
     await putBack(earlier, warn);
     const trees = earlier.paths.filter((path) => path !== records).map((path) => directory + path);
     await relabel(trees, warn);

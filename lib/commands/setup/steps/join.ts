@@ -6,6 +6,7 @@ import { leaveSharedDirectory } from '../../../changes/transfer/leaving';
 import { unpinStorage } from '../../../cluster/change/storage-pin';
 import { deleteDataSetProperties, propertySets } from '../../../cluster/property-set';
 import { extraVipsToRecord } from '../../../features/extra-vips/steps';
+import { removeFile } from '../../../host/files/atomic-file';
 import { discardOriginalFiles } from '../../../host/files/original-files';
 import { isActive, startTriggers, stopTrigger } from '../../../host/programs/units';
 import { clearDataSetMembership } from '../../../journal/removal-progress';
@@ -16,6 +17,7 @@ import { compareTimer, refreshReport, stopComparing } from '../../../readiness/c
 import { readHeaders, reportKey } from '../../../readiness/comparison/report';
 import { clearFailedDrill } from '../../../readiness/failed-drill';
 import { release } from '../../../release';
+import { hostRecordFile } from '../../../resources/host-files/host-record';
 import {
   installKeaHook,
   isKeaHookOutdated,
@@ -113,7 +115,9 @@ export const joinDataSetStep: Step<JoinMemo> = {
     else if (before) await nodeRecordFile(before.directory, before.node).write(before, Deadline.in(hostOperationMs));
     else await removeFromStorage(record);
     await writeLocalSetId(set);
-    if (set === undefined) await endDutiesOfMember();
+    if (set !== undefined) return;
+    await endDutiesOfMember();
+    removeFile(hostRecordFile);
   },
 };
 
@@ -183,6 +187,7 @@ export const leaveDataSetStep: RemovalStep = {
     // Without the storage, a restore may follow.
     if (!context.withoutStorage) await deleteDataSetProperties(propertySets.lastBackup, context.set);
     await endDutiesOfMember();
+    if (!context.withoutStorage) removeFile(hostRecordFile);
     await clearFailedDrill(context.node);
     discardOriginalFiles();
     forgetGeneration();

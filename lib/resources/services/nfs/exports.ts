@@ -9,7 +9,7 @@ import { allSharedPaths, exportsCommentMarker, hasEditedExports } from './servic
 // The export lines of shared paths follow the management node. On the active node they are in the files where xCAT and the administrator
 // wrote them. A node's own lines for those paths are commented out from the set-up until the removal.
 
-const recordName = 'nfs-exports';
+export const exportsRecordName = 'nfs-exports';
 const disabled = `${exportsCommentMarker} `;
 const activeNote = `${exportsCommentMarker}: this node is active; changes to the exports of shared paths follow the management node\n`;
 const passiveNote = `${exportsCommentMarker}: shared paths are exported by the active node; edit their lines there\n`;
@@ -20,13 +20,15 @@ type Lines = Readonly<Record<string, readonly string[]>>;
 /** Saves the lines of the active node. @throws Failure `storage-*`; system errors. */
 export async function saveExports(savedState: SavedState): Promise<void> {
   const files = linesFor(allSharedPaths(), (line) => line);
-  if (Object.keys(files).length > 0 || (await readSaved(savedState))) await savedState.write(recordName, { files });
+  if (Object.keys(files).length > 0 || (await readSaved(savedState)))
+    await savedState.write(exportsRecordName, { files });
 }
 
 /** Saves the lines of the node whose data becomes the shared data. @throws as saveExports. */
 export async function saveInitialExports(places: readonly string[], savedState: SavedState): Promise<void> {
   const files = linesFor(places, enable);
-  if (Object.keys(files).length > 0 && !(await readSaved(savedState))) await savedState.write(recordName, { files });
+  if (Object.keys(files).length > 0 && !(await readSaved(savedState)))
+    await savedState.write(exportsRecordName, { files });
 }
 
 /**
@@ -84,7 +86,7 @@ export function enabledExports(places: readonly string[]): string[] {
 }
 
 async function readSaved(savedState: SavedState): Promise<Lines | undefined> {
-  return ifValid<{ readonly files: Lines }>(await savedState.read(recordName), { files: anyObject })?.files;
+  return ifValid<{ readonly files: Lines }>(await savedState.read(exportsRecordName), { files: anyObject })?.files;
 }
 
 function linesFor(places: readonly string[], view: (line: string) => string): Lines {

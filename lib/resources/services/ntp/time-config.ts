@@ -20,7 +20,7 @@ import { ntp } from './service';
 // replaces the next active node's own configuration until that node is passive again. The service itself runs on every node.
 
 /** The name of `Saved` in the saved state. */
-const recordName = 'time-config';
+export const timeRecordName = 'time-config';
 const overrideName = 'time-config-before';
 const restartMs = 20_000;
 
@@ -106,7 +106,10 @@ export async function saveTimeConfig(savedState: SavedState): Promise<void> {
   if (before === text) return;
   // If no start has recorded this node's file, it may be older than the saved one, and must not replace it.
   if (before === undefined && (!isFromMakentp(text) || (await readSaved(savedState)))) return;
-  await savedState.write(recordName, { daemon: service.daemon, text: isFromMakentp(text) ? text : '' } satisfies Saved);
+  await savedState.write(timeRecordName, {
+    daemon: service.daemon,
+    text: isFromMakentp(text) ? text : '',
+  } satisfies Saved);
   storeState(runRecords.timeConfig, text);
 }
 
@@ -142,5 +145,5 @@ function timeService(): TimeService | undefined {
 }
 
 async function readSaved(savedState: SavedState): Promise<Saved | undefined> {
-  return ifValid<Saved>(await savedState.read(recordName), { daemon: anyText, text: anyText });
+  return ifValid<Saved>(await savedState.read(timeRecordName), { daemon: anyText, text: anyText });
 }

@@ -23,6 +23,7 @@ import { restoreMedia, withMediaSource } from '../../../../lib/commands/backup/r
 import { listMissingFilesStep, missingDataWarnings } from '../../../../lib/commands/backup/restore/missing-data';
 import { findOldData } from '../../../../lib/commands/backup/restore/old-data';
 import { openSource, restoredPaths } from '../../../../lib/commands/backup/restore/source';
+import { stayingPaths } from '../../../../lib/commands/backup/restore/take-back';
 import { findingText } from '../../../../lib/findings/finding';
 import * as archive from '../../../../lib/host/files/archive';
 import { identityOf } from '../../../../lib/host/programs/processes';
@@ -315,13 +316,18 @@ test('the plan says how to restore an /install of which a part is excluded', asy
   fill(install, { 'repos/a.rpm': 0 });
   const source = await openSource((await run({ withInstall: true, exclude: [`${install}/repos`] })).path, stop);
   const plan = missingDataWarnings({ ...source, kept: [install] }, [], 'mn1').join('\n');
-  t.match(plan, /none of its files is restored.*also move \S+ aside.*afterwards move back.*: \S+\/repos$/m);
+  t.match(plan, /none of its files is restored.*add --take-back \S+, and afterwards move back.*: \S+\/repos$/m);
 });
 
 /** What a full restore of a backup would do with the share on the storage. */
 async function fateOfShare({ directory, share }, path: string) {
   const source = await openSource(path, stop);
-  const { kept } = await findOldData(source, { directory, standard: [], shares: [share] }, Deadline.in(60_000));
+  const staying = stayingPaths(source, {}, false);
+  const { kept } = await findOldData(
+    source,
+    { directory, standard: [], shares: [share], staying },
+    Deadline.in(60_000),
+  );
   const isReplaced = restoredPaths({ ...source, kept }).includes(share);
   const warnings = missingDataWarnings({ ...source, kept }, [], 'mn1').filter((text) => text.includes(share));
   return { isReplaced, warnings: warnings.join('\n') };
@@ -332,7 +338,7 @@ test('a share that is written during its copy is torn, and replaces no data unas
   const state = `${node.directory}${node.share}/state`;
   const { path } = await node.run();
   t.strictSame([readIndex(path).tornShares, node.runs], [[node.share], []]);
-  t.match(await fateOfShare(node, path), { isReplaced: false, warnings: /used as it is.*is torn.*also move/ });
+  t.match(await fateOfShare(node, path), { isReplaced: false, warnings: /used as it is.*is torn.*add --take-back/ });
   rmSync(state);
   t.match(await fateOfShare(node, path), { isReplaced: true, warnings: /is torn.*check it/ }, 'an empty directory');
   renameSync(node.directory + node.share, `${node.directory}/aside`);

@@ -36,7 +36,7 @@ test('the plan names the directories that are extracted from boot.tar', async (t
   t.match(await planOf(t, ['/install']), { extracted: /boot files in \/tftpboot$/, bytes: 1000 });
 });
 
-test('the plan says that the accounts go back, if the backup has them', async (t) => {
+test('the plan says that new hosts get the accounts, if the backup has them', async (t) => {
   const path = t.testdir();
   const { restoreFilesStep } = t.mockRequire(`${lib}/commands/backup/restore/files`, {
     [`${lib}/commands/backup/restore/boot-files`]: { keptBootFileWarnings: async () => [] },
@@ -50,6 +50,6 @@ test('the plan says that the accounts go back, if the backup has them', async (t
     const context = sampleContext(join(path, 'journal'), { options: { ...options, restore } });
     return JSON.stringify(await restoreFilesStep.check(context));
   };
-  t.match(await planWith({ hasAccounts: true }), "deleted accounts return, and users' passwords go back");
+  t.match(await planWith({ hasAccounts: true }), "give both hosts the backup's accounts");
   t.notMatch(await planWith({ hasAccounts: false }), 'accounts');
 });

@@ -1,0 +1,94 @@
+import { readFileSync, rmSync, statSync } from 'node:fs';
+import { replaceFile } from '../../host/files/atomic-file';
+import type { Deadline } from '../../ocf/deadline';
+import { tryCall } from '../../ocf/failure';
+import { type HostRecord, storedHostRecord, writeHostRecord } from './host-record';
+import { withHostFilesLock } from './own-files';
+import { absent } from './rule';
+import { Store, type StoredFile, storeDirectory } from './store';
+
+// xCAT's data goes back in a restore, and the hosts' files and accounts do not. So the restored data must not keep its old index as it is:
+// each start would install that. Like store.ts, this module accesses the shared directory itself.
+
+/** Undefined if the index in this shared directory is missing or damaged. */
+export function intactStore(directory: string): Store | undefined {
+  const store = tryCall(() => new Store(directory));
+  return store?.index.revision ? store : undefined;
+}
+
+/** Gives the restored data in `directory` the present index. A damaged content is left for the next save to write. @throws as Store.commit. */
+export async function copyIndex(present: Store, directory: string, deadline: Deadline): Promise<void> {
+  const store = intactStore(directory) ?? emptyStore(directory);
+  const whole = store.wholeContents();
+  for (const { state } of Object.values(present.index.files)) {
+    const bytes = state && tryCall(() => present.readContent(state));
+    if (bytes) store.writeContent(bytes, whole);
+  }
+  await store.flushContents(deadline);
+  // With the same revision, the last active node goes on as after any stop.
+  await replaceFile(store.indexFile, readFileSync(present.indexFile, 'utf8'), 0o600);
+}
+
+/**
+ * For when the present index is lost: marks the old one in `directory`, so that each host keeps what it has later versions of. It is emptied
+ * if it says nothing about these hosts. @throws as Store.commit.
+ */
+export function markIndexAsRestored(directory: string, hasSameHosts: boolean, deadline: Deadline): Promise<void> {
+  return withHostFilesLock(deadline, async () => {
+    const record = storedHostRecord();
+    const old = intactStore(directory);
+    const isUsable = old && (!hasSameHosts || old.index.origin === record?.origin);
+    const store = isUsable ? old : emptyStore(directory);
+    const writtenAt = isUsable ? Math.floor(statSync(old.indexFile).mtimeMs) : 0;
+    const ownRecord = hasSameHosts ? record : undefined;
+    // The next active node decides then, as after a set-up.
+    if (!isUsable && !ownRecord) return;
+
+    const { parents, distributed, accounts } = store.index;
+    const files = { ...deletedFiles(ownRecord), ...withTimes(store.index.files, writtenAt) };
+    if (ownRecord) {
+      await writeHostRecord(withLaterVersions(ownRecord, files));
+      store.index = { ...store.index, origin: ownRecord.origin };
+    }
+    await store.commit({ files, parents, distributed, accounts }, deadline);
+  });
+}
+
+/** With the present time, this host's versions of the paths replace the management node's. Throws system errors. */
+export async function setSavingTimes(paths: readonly string[], time: number, deadline: Deadline): Promise<void> {
+  if (paths.length === 0) return;
+  await withHostFilesLock(deadline, async () => {
+    const record = storedHostRecord();
+    const times = Object.fromEntries(paths.map((path) => [path, time]));
+    if (record) await writeHostRecord({ ...record, savedAt: { ...record.savedAt, ...times } });
+  });
+}
+
+function emptyStore(directory: string): Store {
+  rmSync(storeDirectory(directory), { force: true, recursive: true });
+  return new Store(directory);
+}
+
+type Files = Readonly<Record<string, StoredFile>>;
+
+/** The entries of release 0.13.0 have no time. */
+function withTimes(files: Files, writtenAt: number): Files {
+  return Object.fromEntries(Object.entries(files).map(([path, file]) => [path, { savedAt: writtenAt, ...file }]));
+}
+
+/** The old index lacks a file that was made and deleted later, which the other host may still have. */
+function deletedFiles(record: HostRecord | undefined): Files {
+  const deleted = Object.entries(record?.savedAt ?? {}).filter(([path]) => record?.agreed[path] === absent);
+  return Object.fromEntries(deleted.map(([path, savedAt]) => [path, { version: absent, savedAt, uses: [] }]));
+}
+
+/** A passive host notes no times. But a version that it has agreed on, and that the old index does not know, is a later one. */
+function withLaterVersions(record: HostRecord, files: Files): HostRecord {
+  const savedAt = { ...record.savedAt };
+  for (const [path, { version, earlier = [], savedAt: time = 0 }] of Object.entries(files)) {
+    const agreed = record.agreed[path];
+    if (agreed !== undefined && agreed !== version && !earlier.includes(agreed))
+      savedAt[path] = Math.max(savedAt[path] ?? 0, time + 1);
+  }
+  return { ...record, savedAt };
+}
