@@ -9,9 +9,9 @@ import {
 } from '../../pacemaker/cib';
 import { type DiskMount, diskId, filesystemId, orderId } from '../configuration/model';
 import { findMandatoryOrder, isColocated } from './constraints';
-import { neededPrimitives } from './dependencies';
+import { memberPrimitives, neededPrimitives } from './dependencies';
 import { hasDiskResource, isBannedEverywhere } from './group';
-import { exclusiveMounts } from './storage';
+import { type ExclusiveMount, exclusiveMounts, filesystemIdChains } from './storage';
 
 /**
  * The resources other than xcat-disk that a Filesystem resource needs, such as DRBD or a site's LVM. xcat-disk is not added beside them:
@@ -41,15 +41,41 @@ export function mountedDevice(cib: Cib, id: string): string | undefined {
 export function plainDiskMount(cib: Cib, id: string): DiskMount | undefined {
   const resource = findResource(cib, id);
   const mount = exclusiveMounts(cib, id).find((one) => one.id === id);
-  if (resource?.parent?.name !== 'resources' || !mount?.isDisk || !/^\/dev\/(?!drbd)/.test(mount.device))
-    return undefined;
-  const { device, fstype = '' } = nvpairValues(resource, 'instance_attributes');
+  if (resource?.parent?.name !== 'resources' || !mount || !isPlainDisk(cib, mount)) return undefined;
+  const { device } = nvpairValues(resource, 'instance_attributes');
   const hasOtherUser = primitives(cib)
     .filter((other) => other !== resource && other.attributes.id !== diskId)
     .some((other) => nvpairValues(other, 'instance_attributes').device === device);
-  if (hasOtherUser || isClusterFileSystem(fstype)) return undefined;
+  if (hasOtherUser) return undefined;
   if (!hasDiskResource(cib) || findMandatoryOrder(cib, id, diskId)) return mount;
   return resourceParameters(cib, diskId)?.device === mount.device ? mount : undefined;
+}
+
+/** The agents that make a device appear on one node, so that xcat-disk could not be placed independently of them. */
+const deviceProviders = /^(LVM|LVM-activate|iscsi|Raid1|mdraid|crypt|drbd|ZFS|sg_persist|mpathpersist)$/;
+
+/** The site's Filesystem resource of the directory, and its group, if only that group keeps xcat-disk from being added below it. */
+export function groupedDiskMount(cib: Cib, directory: string): (DiskMount & { readonly group: string }) | undefined {
+  for (const [id = '', group, outer] of filesystemIdChains(cib, directory)) {
+    const mount = exclusiveMounts(cib, id).find((one) => one.id === id);
+    if (group === undefined || outer !== undefined || !mount || !isPlainDisk(cib, mount)) continue;
+    const needed = neededPrimitives(cib, id).map(({ attributes }) => attributes);
+    const later = memberIdsAfter(cib, group, id);
+    if (!needed.some((one) => deviceProviders.test(one.type ?? '') && !later.includes(one.id)))
+      return { ...mount, group };
+  }
+  return undefined;
+}
+
+function memberIdsAfter(cib: Cib, group: string, member: string): (string | undefined)[] {
+  const resource = findResource(cib, group);
+  const ids = resource ? memberPrimitives(resource).map(({ attributes }) => attributes.id) : [];
+  return ids.slice(ids.indexOf(member) + 1);
+}
+
+function isPlainDisk(cib: Cib, { id, device, isDisk }: ExclusiveMount): boolean {
+  const { fstype = '' } = resourceParameters(cib, id) ?? {};
+  return isDisk && /^\/dev\/(?!drbd)/.test(device) && !isClusterFileSystem(fstype);
 }
 
 /**

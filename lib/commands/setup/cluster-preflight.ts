@@ -13,12 +13,13 @@ import { type Cluster, requiredCluster } from '../../inspection/facts/cluster';
 import { clusterAddresses } from '../../inspection/facts/host-addresses';
 import type { FactQueries } from '../../inspection/queries';
 import { cibConflicts, nodeNamesFinding, pacemakerReleaseFinding, unlistedNodes } from '../../inspection/rules/cluster';
-import { unsafeRepairProblem } from '../../inspection/rules/device';
+import { groupedDiskFinding, unsafeRepairProblem } from '../../inspection/rules/device';
 import { quorumFinding } from '../../inspection/rules/node-loss';
 import { nodeNamesProblem, nodeRunningGroup } from '../../inspection/rules/prerequisites';
 import { startupFencingFinding } from '../../inspection/rules/takeover-obstacles';
 import type { Deadline } from '../../ocf/deadline';
 import type { SetupOptions } from '../../options';
+import type { Cib } from '../../pacemaker/cib';
 import { hasWatchdog } from '../../pacemaker/fencing/devices';
 
 /** What the preflight has learnt from the cluster. */
@@ -73,7 +74,7 @@ export async function examineCluster(
   ];
   if (!parameters)
     refuseProblems(...safety, ...cibConflicts(cib, options.database, options.nodes ?? cluster.clusterNodes));
-  if (options.after !== undefined) resolveStorage(options.after, cib, parameters ? undefined : options.directory);
+  requireUsableStorage(options, cib, parameters !== undefined);
   const fenced = fences.map(({ node }) => node);
   refuseProblems(nodeNamesProblem(options, fenced, cluster), unsafeRepairProblem(cib, nodeRunningGroup(cluster)));
   // Which of more than two members are management hosts is in the shared directory. The registration requires devices for those.
@@ -97,4 +98,13 @@ export async function examineCluster(
       ...(await reviewFencing(cib, fences, { ...options, nodes, unlisted }, deadline)),
     ],
   };
+}
+
+/** The resource of --after that a registered pair has was accepted then. @throws Refusal; Failure as resolveStorage. */
+function requireUsableStorage({ after, directory, restore }: SetupOptions, cib: Cib, isRegistered: boolean): void {
+  if (after === undefined) return;
+  resolveStorage(after, cib, isRegistered ? undefined : directory);
+  // A restore goes ahead on whatever storage is left, and `check` warns afterwards.
+  const unguarded = isRegistered || restore ? undefined : groupedDiskFinding(cib, directory);
+  if (unguarded) refuseProblems({ ...unguarded, severity: 'problem' });
 }

@@ -1,8 +1,14 @@
 import { devicePathOfTag, isDeviceTag } from '../../cluster/configuration/device-tag';
-import { diskId, filesystemId, groupId, retryAttribute } from '../../cluster/configuration/model';
+import { diskId, filesystemId, groupId, orderId, retryAttribute } from '../../cluster/configuration/model';
 import { isOnDisk } from '../../cluster/configuration/storage';
 import { findMandatoryOrder } from '../../cluster/state/constraints';
-import { filesystemAboveDisk, mountedDevice, othersBelowFilesystem, plainDiskMount } from '../../cluster/state/disk';
+import {
+  filesystemAboveDisk,
+  groupedDiskMount,
+  mountedDevice,
+  othersBelowFilesystem,
+  plainDiskMount,
+} from '../../cluster/state/disk';
 import { hasDiskResource, isBannedEverywhere } from '../../cluster/state/group';
 import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
@@ -10,6 +16,7 @@ import { shellWord } from '../../host/programs/shell-word';
 import {
   type Cib,
   filesystemResources,
+  findConstraint,
   findResource,
   metaOf,
   nvpairValues,
@@ -28,15 +35,21 @@ export const deviceCheck = check('group-device', 'the Filesystem resource names 
   return mergeFindings(...resources.map(deviceFinding));
 });
 
+const effect = 'a container or a lazy unmount can keep the disk in use while the other node mounts it';
+
 export const diskCheck = check('group-disk', 'a shared disk is verified to be free before it moves', (facts) => {
   const { cib } = registeredCluster(facts);
+  return groupedDiskFinding(cib, settingsOrSkip(facts).directory) ?? diskResourceFinding(cib, facts);
+});
+
+/** @throws NotApplicable. */
+function diskResourceFinding(cib: Cib, facts: Facts): Finding {
   const id = filesystemAboveDisk(cib);
   const filesystem = findResource(cib, id);
   if (!filesystem) throw new NotApplicable(`the cluster has no ${id}`);
   const { device: given = '', options } = nvpairValues(filesystem, 'instance_attributes');
   const device = mountedDevice(cib, id) ?? given;
   const others = othersBelowFilesystem(cib, id).join(', ');
-  const effect = 'a container or a lazy unmount can keep the disk in use while the other node mounts it';
   const disk = hasDiskResource(cib) && findResource(cib, diskId);
   if (!disk) {
     if (others) throw new NotApplicable(`${id} depends on ${others}`);
@@ -63,7 +76,19 @@ export const diskCheck = check('group-disk', 'a shared disk is verified to be fr
     { evidence: `${id} mounts ${device}, but ${diskId} has device=${released ?? ''}`, effect },
     remedy`this restarts the management node: ${{ setParameter }}`,
   );
-});
+}
+
+/** A plain disk inside a site's group can get neither xcat-disk nor the guard. The first set-up refuses it. */
+export function groupedDiskFinding(cib: Cib, directory: string): Finding | undefined {
+  const mount = hasDiskResource(cib) ? undefined : groupedDiskMount(cib, directory);
+  if (!mount) return undefined;
+  const { id, device, group } = mount;
+  const evidence = `${id} mounts the plain disk ${device} inside the group ${group}, where xcatha cannot guard it`;
+  const ungroup = `take ${id} out of ${group}, order and colocate the rest of that group after it, and run the set-up with --after ${shellWord(id)}`;
+  const first =
+    findConstraint(cib, orderId)?.attributes.first === group ? 'run xcatha-setup remove on each node; then ' : '';
+  return warning({ evidence, effect }, first + ungroup);
+}
 
 /** A site's own resource may be called fs-xcat too. A passive node cannot read the node records. */
 function isRegisteredBySetup(filesystem: XmlElement, facts: Facts): boolean {

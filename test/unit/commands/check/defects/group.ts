@@ -121,6 +121,17 @@ export const groupDefects: readonly Defect[] = [
   },
   {
     id: 'group-disk',
+    state: 'warning',
+    evidence: /store mounts the plain disk .dev.sdb inside the group site/,
+    edits: {
+      cib: (text) =>
+        text
+          .replace('</resources>', `<group id="site">${onDevice('store', 'Filesystem', '/dev/sdb')}</group>$&`)
+          .replace('</constraints>', '<rsc_order id="g-xcat-after-storage" first="site" then="g-xcat"/>$&'),
+    },
+  },
+  {
+    id: 'group-disk',
     state: 'problem',
     evidence: /no order and no colocation of fs-xcat and xcat-disk/,
     edits: inCib(
