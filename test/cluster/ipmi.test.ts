@@ -5,7 +5,7 @@ import { commandsMatching } from '../lab/command-lines';
 import { waitFor } from '../lab/processes';
 import { freshSite, limit, type } from './support/backup-steps';
 import { check } from './support/check-results';
-import { installStep } from './support/guide-commands';
+import { guideBlocks, installStep } from './support/guide-commands';
 import { follow, prepareFencing, setUpPair } from './support/quick-start-steps';
 import type { Site } from './support/site';
 import { statusOn } from './support/status-text';
@@ -68,6 +68,18 @@ test('a changed password is entered with the command that status names', async (
   await active.writeFile('/root/editor', `#!/bin/sh\nsleep 1\nsed -i s/${bmcPassword}/second-secret/ "$1"\n`, 0o700);
   await type(active, `EDITOR=/root/editor script -qec '${command}' /dev/null`);
   await t.resolves(site.lab.cluster.waitActive('fence-mn2', limit));
+});
+
+test('what the manual asks for in a bug report has no password', async (t) => {
+  const [commands] = guideBlocks('emergencies.md', 'Reporting a bug');
+  for (const node of [active, passive]) {
+    await node.exec(['sh', '-c', commands.join('\n')], limit);
+    const report = await type(node, 'cat /root/report/*');
+    for (const part of [/^xcatha-setup \d/m, /^management node/m, /fencing-devices/, / xcat-vip\(/])
+      t.match(report, part);
+    for (const secret of [bmcPassword, 'second-secret']) t.notMatch(report, secret, node.name);
+  }
+  t.match(await type(active, 'cibadmin --query'), 'second-secret', 'the cluster has the password');
 });
 
 test('a BMC that is slow to power off is waited for, and each reboot is listed once', async (t) => {
