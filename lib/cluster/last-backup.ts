@@ -68,7 +68,33 @@ export function lastRunFailure(
 /** @throws Failure `cluster-refused`. */
 export function recordBackupInCluster({ created, node, path }: LastBackup, set: string): Promise<void> {
   // crmsh and pcs must be able to show and reload the value.
-  return putPropertySet(propertySets.lastBackup, { set, created, node, path: encodeURI(path) });
+  return putPropertySet(propertySets.lastBackup, {
+    set,
+    created,
+    node,
+    path: encodeURI(path),
+    [keyOfHost(node)]: `${set},${created}`,
+  });
+}
+
+function keyOfHost(node: string): string {
+  return `on-${node}`;
+}
+
+/** When the newest backup that one of these hosts has made began, in ms. Earlier releases recorded only the `last` of the pair. */
+export function newestBackupTime(
+  hosts: readonly string[],
+  cib: Cib,
+  dataSet: string | undefined,
+  last: LastBackup | undefined,
+): number | undefined {
+  const recorded = readPropertySet(cib, propertySets.lastBackup) ?? {};
+  const times = hosts.flatMap((host) => {
+    const [set, created = ''] = recorded[keyOfHost(host)]?.split(',') ?? [];
+    return [set === dataSet ? created : '', last?.node === host ? last.created : ''].map(Date.parse);
+  });
+  const known = times.filter((time) => !Number.isNaN(time));
+  return known.length > 0 ? Math.max(...known) : undefined;
 }
 
 /**

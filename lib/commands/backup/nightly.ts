@@ -87,19 +87,22 @@ function isWithin(time: number, periodMs: number): boolean {
   return Math.abs(Date.now() - time) < periodMs;
 }
 
-/** Whether the cluster runs and manages all of the management node here, and the pair lacks this night's backup. */
+/** Whether the cluster runs and manages all of the management node here, and the pair lacks this night's backup, or has lost its host. */
 async function isDue(activeSince: number): Promise<boolean> {
   const deadline = Deadline.in(queryMs);
   const cluster = await queryCluster({ deadline }).catch(() => undefined);
   if (!cluster || cluster.situation.activeNode !== cluster.node) return false;
   if (!cluster.situation.resources.every(({ managed }) => managed)) return false;
   const { nightly } = readBackupRuns(cluster.cib, localSetId());
+  const newest = await readLastBackup(cluster.cib, undefined, deadline, localSetId());
+  const activeSeconds = uptimeSeconds() - activeSince;
   const last = Date.parse(nightly ?? '');
-  if (last >= startOfNight(new Date()).getTime() && last < Date.now() + hourMs) return false;
-  if (ownBackupJobs().length > 0) {
-    const newest = await readLastBackup(cluster.cib, undefined, deadline, localSetId());
-    if (isLeftToOwnJob(newest?.created, nightly, uptimeSeconds() - activeSince)) return false;
-  }
+  const hasRunTonight = last >= startOfNight(new Date()).getTime() && last < Date.now() + hourMs;
+  const isLeftToOthers = () => ownBackupJobs().length > 0 && isLeftToOwnJob(newest?.created, nightly, activeSeconds);
+  const isOutOfReach = newest && !cluster.situation.nodes.some(({ name, online }) => online && name === newest.node);
+  // A run that has given an unusable backup is not repeated.
+  const replacesNewest = isOutOfReach && !isWithin(last, activeSeconds * 1000);
+  if (!replacesNewest && (hasRunTonight || isLeftToOthers())) return false;
   const restores = await readAttribute(nodeAttributes.lastRestore, deadline);
   return ![...restores.values()].some((time) => isWithin(Date.parse(time), afterRestoreMs));
 }

@@ -1,10 +1,11 @@
-import { type FailedBackup, lastRunFailure } from '../../cluster/last-backup';
+import { type FailedBackup, lastRunFailure, newestBackupTime } from '../../cluster/last-backup';
 import { ageText, type Finding, ok, shortListText, unknown, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { isActive } from '../../host/programs/units';
 import { type Check, check } from '../../inspection/check';
 import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import type { Cluster } from '../../inspection/facts/cluster';
 import type { FactQueries, Facts } from '../../inspection/queries';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
@@ -78,6 +79,36 @@ function ageFinding(schedule: string, limitDays: number, { lastBackup, backupSch
     evidence,
     remedy`the timer waits during maintenance; for other causes, run on the active node: ${{ command }}`,
   );
+}
+
+/** What `status` needs to know of this host in order to judge the age of the backups. */
+export interface BackupDuty {
+  readonly isOn: boolean;
+  readonly setUpAt: Date | undefined;
+  readonly now: Date;
+}
+
+/** A mistake in the settings does not turn the backups off. Throws system errors. */
+export function backupDuty(): BackupDuty {
+  return { isOn: tryCall(nightlySettings)?.isOn ?? true, setUpAt: setUpTime(), now: new Date() };
+}
+
+/** Says so if no host that is online has a recent backup, unless the pair is too new to have had one. */
+export function noRecentBackupFinding(
+  { cib, situation }: Cluster,
+  dataSet: string | undefined,
+  last: LastBackup | undefined,
+  { isOn, setUpAt, now }: BackupDuty,
+): Finding | undefined {
+  if (!isOn || !setUpAt || situation.activeNode === undefined) return undefined;
+  const online = situation.nodes.filter((node) => node.online).map(({ name }) => name);
+  const since = last ? newestBackupTime(online, cib, dataSet, last) : setUpAt.getTime();
+  if (since !== undefined && now.getTime() - since < overdueDays.timer * dayMs) return undefined;
+  const evidence = 'no host that is online has a backup of the last two days';
+  const directory = tryCall(nightlySettings)?.directory;
+  if (directory === undefined || inMemoryProblem(directory)) return warning(evidence, `correct ${configFile}`);
+  const command = `xcatha-setup backup ${shellWord(directory)}`;
+  return warning(evidence, remedy`to make one now, run on the active node: ${{ command }}`);
 }
 
 export function lastBackupText({ created, node, path }: LastBackup, now: Date): string {

@@ -36,8 +36,8 @@ import { coloured, print, proseWidth, standardTerminal, type Terminal } from './
 
 const exitCodes = `
 Exit codes: 0 the management node runs; 1 it runs, and something is degraded, has failed or keeps it from failing over, or a passive
-node's readiness test has failed or is stale, or the last backup has failed; 2 it does not run, or no cluster answers here;
-3 nothing was checked (not root, or wrong options).`;
+node's readiness test has failed or is stale, or the last backup has failed, or no online host has one of the last two days; 2 it does
+not run, or no cluster answers here; 3 nothing was checked (not root, or wrong options).`;
 
 /** Adds `status`, which shows where the management node runs, since when, and whether it is healthy. */
 export function addStatusCommand(program: Command): void {
@@ -253,9 +253,11 @@ function dataMessage(report: StatusReport): Line {
   return isRight ? text : finding('problem', `${text}, although the cluster has the group on ${activeNode}`);
 }
 
-function backupLines({ state, lastBackup, failedBackup }: StatusReport, now: Date): Line[] {
+function backupLines({ state, nodes, lastBackup, failedBackup }: StatusReport, now: Date): Line[] {
   const failure = failedBackup ? [failedBackupFinding(failedBackup)] : [];
-  if (lastBackup) return [...failure, lastBackupText(lastBackup, now)];
+  const host = nodes.find(({ name }) => name === lastBackup?.node);
+  const reach = state === 'unknown' || host?.state.startsWith('online') ? '' : '; that host is not online';
+  if (lastBackup) return [...failure, lastBackupText(lastBackup, now) + reach];
   return state === 'running' ? [...failure, 'none yet'] : failure;
 }
 

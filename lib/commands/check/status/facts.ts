@@ -34,6 +34,7 @@ import { unbootedNodes } from '../../../xcat/client';
 import { type AbandonedMarker, abandonedMarkers } from '../../../xcat/files/image-markers';
 import type { LastBackup } from '../../../xcat/records/last-backup';
 import { imagesToPack } from '../../../xcat/records/unpacked-images';
+import { type BackupDuty, backupDuty } from '../backups';
 import { withFullExitReasons } from '../full-exit-reasons';
 import { findStuckBoots, type StuckBoots } from '../stuck-boots';
 import { type LastMove, publishedMoves } from './last-move';
@@ -78,6 +79,7 @@ export interface StatusFacts extends Results<ReturnType<typeof commonQueries>> {
   readonly ownWrites: readonly Finding[] | undefined;
   /** Undefined if there was none, or its record cannot be read here. */
   readonly lastBackup: LastBackup | undefined;
+  readonly backupDuty?: Fact<BackupDuty>;
   /** The files and accounts of the active node that are not the management node's. */
   readonly sources?: Fact<readonly Finding[]>;
   /** Why the shared files are older than the active node's packages. */
@@ -120,6 +122,7 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
       const set = await site.localSet();
       return readLastBackup(valueIfKnown(await cluster())?.cib, directory, Deadline.in(backupRecordMs), set);
     }),
+    backupDuty: fact(backupDuty),
     sources: fact(async () => {
       if (dataSetInUse()) return unsettledFindings(readReport());
       return valueIfKnown(await cluster()) ? unsettledElsewhere(reportKey(), deadline) : [];

@@ -41,7 +41,7 @@ import { readFencing } from '../../../pacemaker/fencing/topology';
 import { localTimeText } from '../../../pacemaker/time';
 import { packagesText } from '../../../resources/services/required/required-services';
 import { wrongDeviceText } from '../../../resources/shared-data/wrong-device';
-import { lostStorageFinding, unpackedImageFindings } from '../backups';
+import { lostStorageFinding, noRecentBackupFinding, unpackedImageFindings } from '../backups';
 import type { StatusFacts } from './facts';
 import type { Note } from './report';
 
@@ -88,6 +88,7 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
     ...failedDeviceFindings(cluster),
   ];
   const stuck = whyNoSuccessor(cluster, found, general);
+  const duty = found.backupDuty && valueIfKnown(found.backupDuty);
   const stopped = whyNotRunning(cluster, found);
   const moves = movesInEffect(cluster.cib).map((constraint) => moveNote(constraint, cluster));
   return [
@@ -104,6 +105,7 @@ function clusterNotes(cluster: Cluster, found: StatusFacts): Note[] {
     ...storageNotes(cluster, stuck ? [stuck] : stopped),
     ...confirmationNotes(cluster),
     ...nodes.filter(({ unclean }) => unclean).map((node) => uncleanNote(node, cluster)),
+    duty && noRecentBackupFinding(cluster, found.localSet, found.lastBackup, duty),
   ].filter((note) => note !== undefined);
 }
 

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { mock } from 'node:test';
 import { type Test, test } from 'tap';
 import { lastRunFailure } from '../../../../lib/cluster/last-backup';
 import { propertySets, propertySetXml } from '../../../../lib/cluster/property-set';
@@ -171,4 +172,53 @@ test('a run of the timer names its process, for which the command waits, and is 
   });
   for (const _run of [1, 2]) await backUpIfDue(new AbortController().signal, (line) => t.comment(line));
   t.strictSame(holders, [process.pid]);
+});
+
+/** Whether the timer of mn1, which has been active for ten minutes, makes a backup. The newest is on mn2. */
+async function runsAfterTakeover(t: Test, { isOtherOnline, lastRunAgoMs = 601_000, jobs = [] }): Promise<boolean> {
+  const lib = '../../../../lib';
+  const created = new Date(Date.now() - lastRunAgoMs).toISOString();
+  mkdirSync('/run', { recursive: true });
+  rmSync(runFiles.nightlyBackup, { force: true });
+  const nodes = [
+    { name: 'mn1', online: true },
+    { name: 'mn2', online: isOtherOnline },
+  ];
+  let hasRun = false;
+  const { backUpIfDue } = t.mockRequire(`${lib}/commands/backup/nightly`, {
+    [`${lib}/commands/backup/backup`]: {
+      async backUp() {
+        hasRun = true;
+        return { path: '/b', leftOut: [] };
+      },
+    },
+    [`${lib}/cluster/last-backup`]: {
+      readBackupRuns: () => (jobs.length > 0 ? {} : { nightly: created }),
+      readLastBackup: async () => ({ created, node: 'mn2' }),
+    },
+    [`${lib}/inspection/facts/cluster`]: {
+      queryCluster: async () => ({ node: 'mn1', situation: { activeNode: 'mn1', resources: [], nodes } }),
+    },
+    [`${lib}/host/clock`]: { uptimeSeconds: () => 1600 },
+    [`${lib}/pacemaker/node-attributes`]: { nodeAttributes: {}, readAttribute: async () => new Map() },
+    [`${lib}/xcat/attached-data`]: { dataSetInUse: () => ({ since: 1000 }) },
+    [`${lib}/commands/settings/nightly-backup`]: { nightlySettings: () => ({ isOn: true }), ownBackupJobs: () => jobs },
+  });
+  await backUpIfDue(new AbortController().signal, () => {});
+  return hasRun;
+}
+
+test('the timer makes a backup at once if the host with the newest is offline', async (t) => {
+  const noon = new Date(2027, 0, 15, 12);
+  mock.timers.enable({ apis: ['Date'], now: noon });
+  t.teardown(() => mock.timers.reset());
+  t.equal(await runsAfterTakeover(t, { isOtherOnline: false }), true);
+  t.equal(await runsAfterTakeover(t, { isOtherOnline: false, jobs: ['cron'] }), true, "also beside a site's own job");
+  t.equal(await runsAfterTakeover(t, { isOtherOnline: true }), false, 'not after a move');
+  t.equal(await runsAfterTakeover(t, { isOtherOnline: true, jobs: ['cron'] }), false);
+  t.equal(
+    await runsAfterTakeover(t, { isOtherOnline: false, lastRunAgoMs: 60_000 }),
+    false,
+    'nor after an unusable one',
+  );
 });
