@@ -32,6 +32,7 @@ import {
   isRunningDiscovery,
   redefineWarnings,
 } from '../undiscovered-nodes';
+import { admittedUserWarnings } from './admitted-users';
 import { disarmBootFiles, newScriptArchive, setAsideFilesOf } from './disarm-files';
 import { restoreDetails } from './files';
 import { dumpTableReader } from './tables';
@@ -47,10 +48,9 @@ export const disarmTablesStep: typeof attachStep = {
   title: () => 'no node is set to a step that may erase it',
 
   async check(context) {
-    const warnings = await planForSource(context).then(
-      (plan) => plan.warnings,
-      (error: unknown) => [`cannot tell yet which nodes are set to install: ${errorText(error)}`],
-    );
+    const warnings = await sourceWarnings(context).catch((error: unknown) => [
+      `cannot tell yet which nodes are set to install: ${errorText(error)}`,
+    ]);
     if (context.journal.isDone('restore-disarm') || !mustRunXcatHere(context))
       return { ...StepPlan.done('done by an earlier run'), warnings };
     return { ...StepPlan.todo('replace such steps with boot in the table chain'), warnings };
@@ -197,9 +197,13 @@ function disarmingCells({ state, disarmed }: ArmedNode, row: Row = {}): Row {
 }
 
 /** Reads the backup or dump itself, for the plan. @throws Error. */
-function planForSource(context: SetupContext): Promise<Disarming> {
+function sourceWarnings(context: SetupContext): Promise<Finding[]> {
   const { path, backup } = restoreDetails(context);
-  if (!backup) return planDisarming((table) => dumpTableReader(context)(table, Deadline.in(tablesMs)));
+  const warningsOf = async (read: RowSource) => [
+    ...(await planDisarming(read)).warnings,
+    ...(await admittedUserWarnings(read)),
+  ];
+  if (!backup) return warningsOf((table) => dumpTableReader(context)(table, Deadline.in(tablesMs)));
   return withScratchDirectory(async (top) => {
     await unpackMatching(join(path, 'xcat.tar'), top, [cfglocFile]);
     const database = {
@@ -212,6 +216,6 @@ function planForSource(context: SetupContext): Promise<Disarming> {
       top,
       context.stop ?? new AbortController().signal,
     );
-    return planDisarming((table) => streamRows(saved, table));
+    return warningsOf((table) => streamRows(saved, table));
   });
 }

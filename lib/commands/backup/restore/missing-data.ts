@@ -28,7 +28,7 @@ const searchMs = 600_000;
 
 /** Returns the plan's warnings about what the backup lacks. `copied` are the paths that come from the disk of `node`. */
 export function missingDataWarnings(
-  { path, backup, kept, media, images, supplements = [] }: RestoreDetails,
+  { path, backup, kept, media, images, supplements = [], hasSameHosts }: RestoreDetails,
   copied: readonly string[],
   node: string,
 ): string[] {
@@ -61,6 +61,10 @@ export function missingDataWarnings(
         paths.filter((one) => isBelow(one, source.backup?.tornShares ?? [])),
         `these are torn in ${source.path}; check them before you rely on them`,
       ),
+    ),
+    ...about(
+      hasSameHosts ? savedShares.filter((share) => !kept.includes(share)) : [],
+      'these go back to the backup, with any ssh keys and passwords in them',
     ),
     ...about(unchecked, 'the backup does not record whether these were being written while it copied them'),
     ...[...doubts].map(([tree, doubt]) =>
