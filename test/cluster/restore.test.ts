@@ -40,9 +40,9 @@ const ownWork = `set -e; mkdir -p /install/custom /install/prescripts /install/r
   printf %032d, 0 >/install/rhels9/x86_64/.fingerprint
   chtab osdistroname=rhels9-x86_64 osdistro.dirpaths=/install/rhels9/x86_64
   chtab imagename=gpu linuximage.pkglist=/install/custom/gpu.pkglist linuximage.template=/srv/gpu/gpu.tmpl
-  mkdir -p /srv/sync /etc/sudoers.d; echo saved | tee /srv/sync/edited /srv/sync/deleted; echo '#old' >/etc/sudoers.d/old
+  mkdir -p /srv/sync /etc/sudoers.d; echo saved | tee /srv/sync/edited /srv/sync/deleted; echo '#' | tee /etc/sudoers.d/old /etc/sudoers.d/kept
   echo '#revoked' >>/root/.ssh/authorized_keys
-  printf '%s -> /tmp/\\n' '/srv/sync/*' /etc/sudoers.d/old /root/.ssh/authorized_keys >/install/custom/gpu.synclist
+  printf '%s -> /tmp/\\n' '/srv/sync/*' '/etc/sudoers.d/*' /root/.ssh/authorized_keys >/install/custom/gpu.synclist
   chtab imagename=gpu osimage.synclists=/install/custom/gpu.synclist
   useradd -m bob; install -d -o bob /home/bob/.xcat; echo key >/home/bob/.xcat/client-cred.pem
   useradd -m alice; install -d -o alice /home/alice/.xcat; install -o alice -m 600 /root/.xcat/ca.pem /home/alice/.xcat/client-cred.pem`;
@@ -133,7 +133,7 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
       t.match(await mn1.exec(['xcatha-setup', ...words], limit), { code: 2, stderr: /xcatha-setup restore/ });
   });
 
-  await type(mn2, 'echo later >/srv/gpu/gpu.tmpl; rm -r /srv/gpu/more.pkglist /home/alice/.xcat; userdel -r bob');
+  await type(mn2, 'echo later >/srv/gpu/gpu.tmpl; rm -r /srv/gpu/more.pkglist /home/alice/.xcat');
   const changed = () => type(mn2, 'grep -r . /srv/gpu; ls -A /home/alice /var/lib/xcatha');
   const snapshot = () =>
     type(

@@ -122,11 +122,11 @@ export const groupDefects: readonly Defect[] = [
   {
     id: 'group-disk',
     state: 'warning',
-    evidence: /store mounts the plain disk .dev.sdb inside the group site/,
+    evidence: /fs mounts the plain disk .dev.sdb inside the group site/,
     edits: {
       cib: (text) =>
         text
-          .replace('</resources>', `<group id="site">${onDevice('store', 'Filesystem', '/dev/sdb')}</group>$&`)
+          .replace('</resources>', `<group id="site">${filesystem.replace('<nvpair', '<nvpair id="fs-v" name="device" value="/dev/sdb"/>$&')}</group>$&`)
           .replace('</constraints>', '<rsc_order id="g-xcat-after-storage" first="site" then="g-xcat"/>$&'),
     },
   },
