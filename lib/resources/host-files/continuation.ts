@@ -45,7 +45,7 @@ export function markIndexAsRestored(directory: string, hasSameHosts: boolean, de
     if (!isUsable && !ownRecord) return;
 
     const { parents, distributed, accounts } = store.index;
-    const files = { ...deletedFiles(ownRecord), ...withTimes(store.index.files, writtenAt) };
+    const files = { ...laterFiles(ownRecord), ...withTimes(store.index.files, writtenAt) };
     if (ownRecord) {
       await writeHostRecord(withLaterVersions(ownRecord, files));
       store.index = { ...store.index, origin: ownRecord.origin };
@@ -76,10 +76,10 @@ function withTimes(files: Files, writtenAt: number): Files {
   return Object.fromEntries(Object.entries(files).map(([path, file]) => [path, { savedAt: writtenAt, ...file }]));
 }
 
-/** The old index lacks a file that was made and deleted later, which the other host may still have. */
-function deletedFiles(record: HostRecord | undefined): Files {
-  const deleted = Object.entries(record?.savedAt ?? {}).filter(([path]) => record?.agreed[path] === absent);
-  return Object.fromEntries(deleted.map(([path, savedAt]) => [path, { version: absent, savedAt, uses: [] }]));
+/** The files that the management node has got since the old index. Without an entry, they would count as this host's strays. */
+function laterFiles(record: HostRecord | undefined): Files {
+  const paths = Object.entries(record?.agreed ?? {}).flatMap(([path, version]) => (version === absent ? [] : path));
+  return Object.fromEntries(paths.map((path) => [path, { version: absent, savedAt: 0, uses: [] }]));
 }
 
 /** A passive host notes no times. But a version that it has agreed on, and that the old index does not know, is a later one. */

@@ -7,8 +7,8 @@ import { backUp, restore, store } from './backups';
 import { agreedPair, directory, read, write } from './pair';
 
 const before = { '/srv/edited': 'one', '/srv/deleted': 'one', '/srv/reverted': 'one', '/srv/same': 'one' };
-const paths = [...Object.keys(before), '/srv/added', '/srv/brief'];
-const present = ['three', undefined, 'one', 'one', 'new', undefined];
+const paths = [...Object.keys(before), '/srv/added'];
+const present = ['three', undefined, 'one', 'one', 'new'];
 const texts = () => paths.map(read);
 
 /** mn1 is active. Since the backup, mn2 has been active once, and does not have the last changes. */
@@ -17,7 +17,7 @@ async function changedPair(t: Test, edit = (text: string) => text) {
   write('/srv/reverted', 'granted');
   await pair.settle('save');
   const backup = backUp(edit);
-  for (const path of ['/srv/edited', '/srv/brief']) write(path, 'two');
+  for (const path of ['/srv/edited', '/srv/added']) write(path, 'two');
   await pair.settle('save');
   await pair.activate('mn2');
   await pair.activate('mn1');
@@ -44,15 +44,16 @@ for (const index of ['intact', 'damaged', 'lost'] as const)
         if (restoring === 'mn1' || index === 'intact') t.strictSame(texts(), present);
         for (const host of [other, restoring]) {
           t.strictSame(await pair.activate(host), []);
-          const known = restoring === 'mn2' && index !== 'intact' ? 5 : 6;
-          t.strictSame(texts().slice(0, known), present.slice(0, known), host);
+          t.strictSame(texts(), present, host);
         }
       });
 
 test('a backup without an index takes no file back', async (t) => {
   const { pair } = await changedPair(t);
   await restore(pair, { files: {} }, 'lost');
-  t.strictSame([await pair.activate('mn2'), texts()], [[], present]);
+  t.strictSame(texts(), present);
+  t.strictSame(await pair.activate('mn2'), ['/srv/deleted'], 'what only the other host still has is reported');
+  t.strictSame([await pair.activate('mn1'), texts()], [[], present]);
 });
 
 test('a host that has missed a change, or lost a file, gets it from the backup', async (t) => {
@@ -97,5 +98,5 @@ test('new hosts get the files of the backup', async (t) => {
   for (const [path, text] of Object.entries(backup.files)) write(path, text);
   await keepHostState({}, directory);
   await pair.reboot().settle('start');
-  t.strictSame(texts(), ['one', 'one', 'granted', 'one', undefined, undefined]);
+  t.strictSame(texts(), ['one', 'one', 'granted', 'one', undefined]);
 });

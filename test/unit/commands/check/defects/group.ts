@@ -126,7 +126,10 @@ export const groupDefects: readonly Defect[] = [
     edits: {
       cib: (text) =>
         text
-          .replace('</resources>', `<group id="site">${filesystem.replace('<nvpair', '<nvpair id="fs-v" name="device" value="/dev/sdb"/>$&')}</group>$&`)
+          .replace(
+            '</resources>',
+            `<group id="site">${filesystem.replace('<nvpair', '<nvpair id="fs-v" name="device" value="/dev/sdb"/><nvpair')}</group>$&`,
+          )
           .replace('</constraints>', '<rsc_order id="g-xcat-after-storage" first="site" then="g-xcat"/>$&'),
     },
   },
