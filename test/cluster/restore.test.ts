@@ -94,6 +94,7 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
     await mn1.run(['rm', '/run/hold', '/usr/local/bin/tar']);
   });
 
+  await type(mn1, "mkdir -p /etc/sudoers.d; echo '#' >/etc/sudoers.d/kept");
   await site.xcat(mn2, 'sh', '-c', ownWork);
   const listOwnFiles = () => type(mn2, `cd ${site.directory}; ${ownFiles}`);
   const saved = await listOwnFiles();
