@@ -128,7 +128,7 @@ export const groupDefects: readonly Defect[] = [
         text
           .replace(
             '</resources>',
-            `<group id="site">${filesystem.replace('<nvpair', '<nvpair id="fs-v" name="device" value="/dev/sdb"/><nvpair')}</group>$&`,
+            `<group id="site">${filesystem.replace('<nvpair', '<nvpair id="fs-v" name="device" value="/dev/sdb"/><nvpair').replace('</resources>', '')}</group>$&`,
           )
           .replace('</constraints>', '<rsc_order id="g-xcat-after-storage" first="site" then="g-xcat"/>$&'),
     },
