@@ -1,4 +1,4 @@
-import tap, { type Test, teardown, test } from 'tap';
+import tap, { type Test, test } from 'tap';
 import { SickStorage } from '../conformance/sickstorage';
 import type { LabNode } from '../lab';
 import { commandsMatching } from '../lab/command-lines';
@@ -21,7 +21,7 @@ let site: Site;
 let mn1: LabNode;
 let mn2: LabNode;
 
-teardown(() => site?.lab.down());
+tap.teardown(() => site?.lab.down());
 
 async function shell(node: LabNode, line: string) {
   const result = await node.exec(['bash', '-c', `exec 2>&1; . /etc/profile.d/xcat.sh; ${line}`], { timeoutMs });
@@ -158,6 +158,8 @@ test("mistakes on the active host, and a user's many files, do not reach the oth
   t.equal(await run(mn2, showOwn), before);
   t.equal(await run(mn2, 'ls /home/erin/.xcat; cat /etc/site/last'), 'client-cred.pem\nlast\n');
   t.equal((await statusWith(mn2, /not the management node's|differs from the management node's/)).code, 1);
+  const [diff] = commandsMatching((await mn2.exec(['xcatha-setup', 'status'])).stdout, /^ +diff /);
+  t.match(await shell(mn2, diff), { code: 1, stdout: /^> (exit|#%sudo)/m });
   t.match(
     await run(mn2, 'journalctl --sync; journalctl -t xcatha-files'),
     'sudoers.d/ann was deleted on the management',

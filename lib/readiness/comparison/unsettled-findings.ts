@@ -39,12 +39,21 @@ function unsettledRemedy(all: readonly Unsettled[], forErrors: string): Remedy {
     all.some(({ choices }) => choices.includes('take'))
       ? remedy`to see the difference, and take the management node's version: ${{ command: 'xcatha-setup sync --from-saved' }}`
       : [],
+    ownFileRemedy(all),
     all.some(({ isSurplus, choices }) => isSurplus && !choices.includes('take'))
       ? 'if the management node is right to lack a file, delete it here, or remove its package'
       : [],
     kept.length > 0 ? remedy`to make this host's version the management node's: ${{ command: keep }}` : [],
     `if the difference is intended, list it in ${ignoreFile}`,
   ];
+}
+
+/** `sync --from-saved` does not replace a file that stays on each host, and the other host may be off. */
+function ownFileRemedy(all: readonly Unsettled[]): Remedy {
+  const { name, savedCopy } = all.find((one) => one.savedCopy && one.choices.join() === 'keep') ?? {};
+  if (name === undefined || savedCopy === undefined || /[\p{Cc}\p{Cs}]/u.test(name)) return [];
+  const command = `diff ${shellWord(name)} ${shellWord(savedCopy)}`;
+  return remedy`edit a file that stays on each host yourself; to compare it with the management node's: ${{ command }}`;
 }
 
 /** For a passive node, which cannot read the active one's report. */

@@ -1,6 +1,8 @@
 import fs from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { test } from 'tap';
+import { remedyText } from '../../../../lib/findings/remedy';
+import { unsettledFindings } from '../../../../lib/readiness/comparison/unsettled-findings';
 import { fileRefusal } from '../../../../lib/resources/host-files/commands';
 import { agreedPair, directory, hostPair, keptCopies, read, write } from './pair';
 
@@ -54,6 +56,9 @@ for (const release of ['this release', '0.13.0']) {
     t.strictSame([...all, '/etc/motd'].map(read), ['good', 'good', undefined, 'good', 'bad']);
     t.match(fileRefusal('updatenode', ['-F'], pair.report()), 'sudoers');
     t.match(pair.lines.join('\n'), `${revoked} was deleted on the management node, but not here`);
+    const advice = remedyText(unsettledFindings(pair.report())[0].remedy);
+    t.equal(read(/diff \/etc\/sudoers (\/\S+\w)/.exec(advice)[1]), 'bad', 'the saved version can be looked at');
+    t.match(advice, 'delete it here');
     write(revoked, undefined);
     t.notOk((await pair.settle('save')).includes(revoked));
   });
