@@ -14,7 +14,7 @@ import { statusOn } from './support/status-text';
 const timeoutMs = 240_000;
 const indexFile = '.xcatha/luggage/host-files/index.json';
 /** Debian 12 lists netstat below /bin, which is a link. */
-const programs = '/usr/bin/bc /usr/bin/netstat';
+const programs = '/usr/bin/vim.tiny /usr/bin/netstat';
 const sources = `/etc/sudoers /etc/sudoers.d /etc/profile ${programs} /etc/site /mnt/cloud/motd /srv/disk/*`;
 
 let site: Site;
@@ -70,7 +70,7 @@ test('a pair is set up, of which only the joining host has a file in sudoers.d',
   await site.setUp('mn1');
   await untilSaved(mn1, '/etc/site/conf');
   await check(mn1);
-  t.match(await site.setUp('mn2'), /sudoers\.d\/stale\s+is\s+missing\s+on\s+mn1/);
+  t.match(await site.setUp('mn2'), '2 files differ from mn1');
   await site.waitActive('mn1');
   await allowRootSsh(site);
 });
@@ -144,7 +144,7 @@ test("mistakes on the active host, and a user's many files, do not reach the oth
   const before = await run(mn2, showOwn);
   await run(
     mn1,
-    `sed -i 's/^/#/' /etc/sudoers; echo exit >>/etc/profile; rm /etc/sudoers.d/ann; dpkg -r bc; echo broken >/usr/bin/netstat
+    `sed -i 's/^/#/' /etc/sudoers; echo exit >>/etc/profile; rm /etc/sudoers.d/ann; dpkg -r vim-tiny; echo broken >/usr/bin/netstat
     runuser -u erin -- sh -ec 'mkdir ~erin/.xcat; cd ~erin/.xcat; seq 25000 | xargs touch; echo key >client-cred.pem'
     echo last >/etc/site/last`,
   );

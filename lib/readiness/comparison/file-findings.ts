@@ -199,7 +199,7 @@ function namedSyncAdvice(names: readonly string[]): Remedy {
   const words = names.filter((name) => !/[\p{Cc}\p{Cs}]/u.test(name)).slice(0, namedLimit);
   if (words.length === 0) return [];
   const command = `xcatha-setup sync ${words.map(shellWord).join(' ')}`;
-  return remedy`on the host whose files are right, run ${{ command }}`;
+  return remedy`sync changes the files of logins, storage and the cluster only if you name them, on the host whose files are right: ${{ command }}`;
 }
 
 const passwordAdvice = remedy`on the host where root has the right password, run ${{ command: 'xcatha-setup sync user:root' }}`;
