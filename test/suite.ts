@@ -158,6 +158,7 @@ export const extended: readonly string[] = [
   'cluster/upgrade/disk-guard',
   'cluster/upgrade/habits',
   'cluster/upgrade/host-files',
+  'cluster/revoked-access',
   'cluster/npm',
   'cluster/ansible',
 ];

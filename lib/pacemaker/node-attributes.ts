@@ -62,6 +62,9 @@ export const nodeAttributes = {
   /** Which listing is current, and since when. */
   listingHeader: privateOne('xcatha-listing'),
 
+  /** The active node: the accounts that a passive one has last asked for. */
+  accounts: privateOne('xcatha-accounts'),
+
   /** The active node: what the management node needs of a host. */
   testNeeds: privateOne('xcatha-test-needs'),
   /** A passive node: the result of its readiness test. */

@@ -61,6 +61,8 @@ const questions = {
     }),
     answer: fields({ fault: optional(textLine) }),
   },
+  /** To the active node: publish these entries of the saved accounts, with the nonce. */
+  accounts: { details: fields({ nonce: safeName, names: listOf(anyText) }), answer: fields({}) },
   /** To the active node: the keyed digests of these shared files, by path. */
   digests: { details: listOf(anyText), answer: mapOf(textLine) },
 };

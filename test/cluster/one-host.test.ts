@@ -78,7 +78,7 @@ test('a pair is set up, and the plan of the second host names the account that i
   t.notMatch(await site.setUp('mn1'), 'stay on this host');
   await untilSaved(mn1, slurmConf);
   await check(mn1);
-  t.match(await site.setUp('mn2'), /next\s+move\s+to\s+mn2\s+will\s+add\s+group:dave\s+and\s+user:dave/);
+  t.match(await site.setUp('mn2'), /accounts,\s+which\s+will\s+add\s+group:dave\s+and\s+user:dave/);
   await site.waitActive('mn1');
 });
 
@@ -133,13 +133,11 @@ test('the former host is ready when it returns, and an edit that only it has mov
   t.equal(await mn1.readFile(partitionFile), 'part /\npart swap\n');
 });
 
-test("root's password moves once the printed command has given the hosts the same hash", async (t) => {
+test("root's password moves once it is changed on the active node", async (t) => {
   for (const node of [mn2, mn1]) await run(node, 'echo root:Same | chpasswd');
   await check(mn2);
-  const [command] = commandsMatching(await output(mn1, 'xcatha-setup check'), /^ +xcatha-setup sync/);
+  t.equal(await output(mn2, 'grep ^root: /etc/shadow'), await output(mn1, 'grep ^root: /etc/shadow'));
   await allowRootSsh(site);
-  await run(mn1, `${command} --yes`);
-  t.match(await output(mn1, 'journalctl --sync; journalctl -t xcatha-setup'), 'root on mn2 has the password of mn1');
   await assertNoDifference(t, mn2);
 });
 

@@ -299,7 +299,6 @@ const unchecked: Package = {
     'postgresql-setup': '--initdb',
     sh: launcher('-c'),
     ssh: '-T -o',
-    sss_cache: '-G -U',
     // Package managers, and Debian's own programs.
     'apt-config': '',
     'apt-get': '--yes',

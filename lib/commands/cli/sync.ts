@@ -30,6 +30,8 @@ Examples:
   Copy one file, or root's password:
     xcatha-setup sync /etc/rsyslog.conf
     xcatha-setup sync user:root
+  Give the other host an account that only this host has, or delete one that only the other has:
+    xcatha-setup sync user:installer
   On the passive node, copy what was written to its own /install to the shared data:
     xcatha-setup sync /install
   After a takeover, give the active node the management node's version of the files that are in conflict:

@@ -22,6 +22,11 @@ export function questionHandlers(say: (line: string) => void): Handlers {
       return { fault: await (await import('../../readiness/new-disk.js')).newDiskFault(disk, asker) };
     },
 
+    async accounts(details, _asker, deadline) {
+      await (await import('../../readiness/comparison/passive-accounts.js')).publishEntries(details, deadline);
+      return {};
+    },
+
     async digests(paths, _asker, deadline) {
       const { answerDigests } = await import('../../readiness/comparison/passive-writes-equal.js');
       return answerDigests(paths, deadline);

@@ -71,7 +71,8 @@ const roles: Readonly<Record<string, Role>> = {
   /** With `--now`, xcatha-clients has just saved the files that move. */
   async compare({ args, say }) {
     if (args[0] === '--now') {
-      await (await import('../../readiness/comparison/refresh.js')).refreshReport('saved');
+      const { Deadline } = await import('../../ocf/deadline.js');
+      await (await import('./readiness-duties.js')).reportSavedFiles(Deadline.in(60_000));
       return;
     }
     const { compareRun, runDuties } = await import('./duties.js');

@@ -4,9 +4,10 @@ import { bootId, locks } from '../../host/run-state';
 import { fact, requiredValue } from '../../inspection/fact';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
+import { onlyReadable } from '../../pacemaker/attribute-records';
 import { loadCached, saveCached } from '../../readiness/cache';
 import { refreshReport } from '../../readiness/comparison/refresh';
-import { readStateIds, type StateIds } from '../../readiness/comparison/report';
+import { readHeaders, readStateIds, reportKey, type StateIds } from '../../readiness/comparison/report';
 import { needsRetest, readVerdicts, staleSeconds, type Verdict, withdrawReadiness } from '../../readiness/messages';
 import { type Answer, askNodes, type Occasion } from '../../readiness/questions';
 import { isAnyStartRunning } from '../../resources/services/started-services';
@@ -57,6 +58,16 @@ export function isReadinessTestDue(last: Verdict | undefined, stateIds: StateIds
 
 function covers(verdict: Verdict, stateId: string | undefined): boolean {
   return stateId === undefined || verdict.stateIds.includes(stateId);
+}
+
+/** On the active node, after a save: lists this host again, and has the passive nodes merge new accounts at once. @throws as refreshReport. */
+export async function reportSavedFiles(deadline: Deadline): Promise<void> {
+  const current = (await refreshReport('saved'))?.savedFiles?.accountVersions?.current;
+  if (current === undefined) return;
+  const headers = [...onlyReadable(await readHeaders(reportKey(), deadline))];
+  const behind = headers.filter(([, { mergedAccounts }]) => mergedAccounts && mergedAccounts.version !== current);
+  const nodes = behind.map(([node]) => node);
+  if (nodes.length > 0) await askNodes(nodes, 'report', { occasion: 'timer' }, deadline.within(noticeMs));
 }
 
 /** On the active node: tells the passive nodes that it has changed since their tests, and marks those that have stopped testing. */

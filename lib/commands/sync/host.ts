@@ -1,4 +1,4 @@
-import { appendFileSync, futimesSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { appendFileSync, existsSync, futimesSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Accounts, localAccounts } from '../../host/accounts';
 import { changeStamp } from '../../host/files/fingerprint';
@@ -9,7 +9,10 @@ import { isBelow, parentDirs } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { errorText, tryCall } from '../../ocf/failure';
+import { openLog } from '../../ocf/log';
 import { mayHang } from '../../readiness/comparison/scan';
+import { takeEntries } from '../../resources/host-files/accounts/copy';
+import type { Entry as AccountEntry } from '../../resources/host-files/accounts/entries';
 import { digestOf, type FileState, LocalFiles, limitBytes, versionOf } from '../../resources/host-files/file-state';
 import { Installer } from '../../resources/host-files/install';
 import { withHostFilesLock } from '../../resources/host-files/own-files';
@@ -172,6 +175,26 @@ export async function setRootPassword(hash: string, backups: string): Promise<vo
   if (hash === '') throw new Error('root has no password in /etc/shadow on the host that runs sync');
   await keepCopy('/etc/shadow', join(backups, '/etc/shadow'));
   await runOk('chpasswd', ['-e'], { input: `root:${hash}\n` });
+}
+
+/** Gives this host the other's `entries` of these accounts. @throws as takeEntries. */
+export async function changeAccounts(
+  names: readonly string[],
+  entries: readonly AccountEntry[],
+  backups: string,
+): Promise<void> {
+  const deadline = Deadline.in(stepMs);
+  const log = openLog(`xcatha-files[${process.pid}]`, { HA_LOGFACILITY: 'daemon' });
+  const access = {
+    async keep(path: string) {
+      // The step for root's password may have kept an earlier state.
+      if (!existsSync(join(backups, path))) await keepCopy(path, join(backups, path));
+    },
+    log: log.info,
+    skipped: mayHang({ directory: dataSetInUse()?.directory, shared: attachedPaths().map(({ path }) => path) }),
+    deadline,
+  };
+  await withHostFilesLock(deadline, () => takeEntries(names, entries, access)).finally(() => log.flush());
 }
 
 /** Decides conflicts of the active node, and waits for the result. A saved version that loses is kept. @throws Error. */

@@ -4,8 +4,10 @@ import { type Message, reworded, shortListText, toMessage } from '../../findings
 import { backupPrefix } from '../../findings/remedy';
 import { isBelow, parentDirs } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
+import { accountsToCopy } from '../../readiness/comparison/account-findings';
 import { nameText } from '../../readiness/comparison/file-findings';
 import type { Pair } from '../../readiness/comparison/pair';
+import { lostAccounts } from '../../resources/host-files/accounts/decide';
 import { inOrderOfInstalling } from '../../resources/host-files/arrival';
 import { limitBytes, versionOf } from '../../resources/host-files/file-state';
 import type { Choice } from '../../resources/host-files/report';
@@ -31,6 +33,8 @@ export interface SyncPlan {
   /** The files that were written on this passive node, and that the shared data has afterwards. */
   readonly written: readonly Copy[];
   readonly copiesPassword: boolean;
+  /** The other host gets this host's version of these, or loses them. */
+  readonly accounts: readonly string[];
   /** The active node's conflicts, each with this host's file. `choice` decides them all. */
   readonly conflicts: readonly (HostView['unsettled'][number] & { readonly here: Entry | undefined })[];
   readonly choice: Choice;
@@ -43,14 +47,14 @@ export interface SyncPlan {
 
 function emptyPlan(own: Host): SyncPlan {
   const backups = `${backupPrefix}.${new Date().toISOString().slice(0, 10)}.${randomUUID().slice(0, 8)}`;
-  const nothing = { copies: [], written: [], conflicts: [], included: [], warnings: [] };
+  const nothing = { copies: [], written: [], accounts: [], conflicts: [], included: [], warnings: [] };
   return { ...nothing, own, backups, copiesPassword: false, choice: 'keep' };
 }
 
 /** Plans a run that only decides the conflicts of this active node. It needs no other host. @throws Refusal. */
 export async function planConflicts(given: readonly string[], own: Host, choice: Choice): Promise<SyncPlan> {
   const names = selectConflicts(given);
-  const view = await viewHost(names.filter((name) => !isAccount(name)));
+  const view = await viewHost(names.filter((name) => !isAccount(name) && name !== lostAccounts));
   const unknown = names.filter((name) => !view.unsettled.some((one) => one.name === name));
   const { conflicts, warnings } = chooseConflicts(names, view, view, choice);
   const ofUnknown = unknown.map((name) => `${nameText(name)} is not in conflict with the management node's version`);
@@ -133,8 +137,11 @@ async function planCopies(given: readonly string[], pair: Pair, stop: AbortSigna
 
   const settled = [...usable.map(({ path }) => path), ...names.filter(isAccount)];
   const decided = chooseConflicts(settled, own.isActive ? mine : theirs, mine, 'keep');
-  const isDecidable = (name: string) =>
-    name === rootAccount || (own.isActive && decided.conflicts.some((one) => one.name === name));
+  const isOwnConflict = (name: string) => own.isActive && decided.conflicts.some((one) => one.name === name);
+  const copyable = new Set(pair.forecast && accountsToCopy(pair.forecast));
+  const ofActiveNode = decided.conflicts.filter(({ kind }) => kind === 'own').map(({ name }) => name);
+  const isCopied = (name: string) => (copyable.has(name) || ofActiveNode.includes(name)) && !isOwnConflict(name);
+  const isDecidable = (name: string) => name === rootAccount || isOwnConflict(name) || isCopied(name);
   refuse(
     ...names
       .filter((name) => isAccount(name) && !isDecidable(name))
@@ -147,6 +154,7 @@ async function planCopies(given: readonly string[], pair: Pair, stop: AbortSigna
     copies: order.map(copyOf),
     written: own.isActive ? [] : usable.filter(isShared),
     copiesPassword: names.includes(rootAccount) && mine.password !== theirs.password,
+    accounts: names.filter((name) => name !== rootAccount && isCopied(name)),
     conflicts: decided.conflicts,
     warnings: [...warnings, ...decided.warnings],
   };
@@ -181,7 +189,7 @@ function chooseConflicts(
 ): Pick<SyncPlan, 'conflicts' | 'warnings'> {
   // The copy of a file that equals the saved one ends its conflict.
   const isSaved = (name: string, saved: Entry) =>
-    !isAccount(name) && versionOf(mine.entries[name]?.state) === versionOf(saved.state);
+    !isAccount(name) && name !== lostAccounts && versionOf(mine.entries[name]?.state) === versionOf(saved.state);
   const all = active.unsettled.filter(({ name, saved }) => names.includes(name) && !isSaved(name, saved));
   const isOpen = ({ name, choices }: (typeof all)[number]) => choices.includes(choice) && !name.includes('\n');
   return {

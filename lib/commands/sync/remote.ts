@@ -10,9 +10,11 @@ import { selfPath } from '../../host/programs/self';
 import { shellWord } from '../../host/programs/shell-word';
 import { errorText } from '../../ocf/failure';
 import { thisNode } from '../../pacemaker/access';
+import type { Entry as AccountEntry } from '../../resources/host-files/accounts/entries';
 import { dataSetInUse } from '../../xcat/attached-data';
 import {
   type Change,
+  changeAccounts,
   changeFiles,
   copyMs,
   decideConflicts,
@@ -40,6 +42,12 @@ export type Request =
   | { readonly action: 'view'; readonly paths: readonly string[] }
   | { readonly action: 'files'; readonly changes: readonly Change[]; readonly backups: string }
   | { readonly action: 'password'; readonly hash: string; readonly backups: string }
+  | {
+      readonly action: 'accounts';
+      readonly names: readonly string[];
+      readonly entries: readonly AccountEntry[];
+      readonly backups: string;
+    }
   | { readonly action: 'keep'; readonly names: readonly string[]; readonly backups: string };
 
 interface Reply {
@@ -124,6 +132,7 @@ async function perform(request: Request, input: Input): Promise<HostView | undef
   if (request.action === 'view') return viewHost(request.paths);
   if (request.action === 'files') await changeFiles(request.changes, request.backups, input);
   else if (request.action === 'password') await setRootPassword(request.hash, request.backups);
+  else if (request.action === 'accounts') await changeAccounts(request.names, request.entries, request.backups);
   else await decideConflicts(request.action, request.names, request.backups);
   return undefined;
 }

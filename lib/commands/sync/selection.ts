@@ -13,6 +13,7 @@ import { nonCopyRemedy } from '../../readiness/comparison/file-remedies';
 import type { HostListing, SectionName } from '../../readiness/comparison/listing';
 import { compareSection, type Pair } from '../../readiness/comparison/pair';
 import { passiveWrites } from '../../readiness/comparison/passive-writes';
+import { lostAccounts } from '../../resources/host-files/accounts/decide';
 import { isAccountFile } from '../../resources/host-files/own-files';
 import { readReport } from '../../resources/host-files/report';
 import { rootAccount } from '../../resources/host-files/unsettled';
@@ -50,7 +51,9 @@ export function conflictsNotToCopy(given: readonly string[], pair: Pair): string
 }
 
 /** A directory stands for the differences that the comparison has found in it. @throws Refusal. */
-export function select(given: readonly string[], pair: Pair): Selection {
+export function select(words: readonly string[], pair: Pair): Selection {
+  const lost = pair.forecast?.accounts?.conflicts.filter(({ kind }) => kind === 'lost').map(({ name }) => name) ?? [];
+  const given = words.flatMap((name) => (name === lostAccounts && lost.length > 0 ? lost : name));
   refuse(...given.map((name) => pathProblem(name, pair)));
   const written = pair.own.isActive ? [] : passiveWrites();
   const known = given.length === 0 ? obstaclesToReadiness(pair) : [...allDifferences(pair), ...written];

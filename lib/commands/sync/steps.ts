@@ -3,6 +3,8 @@ import { shortListText } from '../../findings/finding';
 import { Deadline } from '../../ocf/deadline';
 import { nameText } from '../../readiness/comparison/file-findings';
 import { noteEqualFiles } from '../../readiness/comparison/passive-writes-equal';
+import { entriesOf } from '../../resources/host-files/accounts/copy';
+import { label } from '../../resources/host-files/accounts/entries';
 import { versionOf } from '../../resources/host-files/file-state';
 import { replacedDirectory } from '../../resources/host-files/host-record';
 import { describeChange } from './difference';
@@ -78,6 +80,25 @@ const password: SyncStep = {
   },
 };
 
+const accounts: SyncStep = {
+  id: 'sync-accounts',
+  title: ({ own, other }) => `${other?.node} has the accounts of ${own.node}`,
+  applies: (plan) => plan.accounts.length > 0,
+  async check({ accounts: names, other, backups }) {
+    const here = new Set((await entriesOf(names)).map(({ name }) => name));
+    const lines = names.slice(0, listedLimit).map((name) => {
+      if (here.has(name)) return `copy ${nameText(label(name))}, with its memberships`;
+      return `delete ${nameText(label(name))}${name.startsWith('user:') ? ', and set its home directory aside' : ''}`;
+    });
+    if (names.length > listedLimit) lines.push(`and ${names.length - listedLimit} more accounts`);
+    return StepPlan.todo(...lines, `keep the former account files in ${backups} on ${other?.node}`);
+  },
+  async run({ context: { accounts: names, other, backups }, stop, say }) {
+    say(`the former account files are kept in ${backups} on ${other?.node}`);
+    await askHost(other as Host, { action: 'accounts', names, entries: await entriesOf(names), backups }, stop);
+  },
+};
+
 const conflicts: SyncStep = {
   id: 'sync-conflicts',
   title: ({ own, choice }) =>
@@ -89,7 +110,8 @@ const conflicts: SyncStep = {
     const { own, other, choice, backups } = plan;
     const lines: string[] = [];
     for (const { name, reason, here, saved } of plan.conflicts) {
-      if (!here) lines.push(`${nameText(name)} ${reason}; the active node's entry is used from now on`);
+      const winner = choice === 'keep' ? "the active node's" : "the management node's";
+      if (!here) lines.push(`${nameText(name)} ${reason}; ${winner} version is used from now on`);
       else
         lines.push(
           ...(await (choice === 'keep' ? describeChange(name, saved, here) : describeChange(name, here, saved))),
@@ -107,7 +129,7 @@ const conflicts: SyncStep = {
   },
 };
 
-export const syncSteps: readonly SyncStep[] = [files, written, password, conflicts];
+export const syncSteps: readonly SyncStep[] = [files, written, password, accounts, conflicts];
 
 /** What the administrator has to do after the run. */
 export function restartsAfter({ own, other, copies, conflicts: all, choice, included }: SyncPlan): string[] {

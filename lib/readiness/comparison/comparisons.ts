@@ -1,4 +1,5 @@
 import { NotApplicable } from '../../inspection/fact';
+import { accountFinding } from './account-findings';
 import {
   credentialFinding,
   type DetailedFinding,
@@ -38,6 +39,7 @@ export const comparisons: readonly HostComparison[] = [
   takeover('nodes-forwarding', 'IP forwarding is the same on all nodes', forwardingFinding),
   takeover('nodes-routes', "all nodes have equivalent routes to xCAT's networks", routeFinding),
   takeover('nodes-time', 'all nodes would serve NTP to compute nodes', timeFinding),
+  warning('nodes-users', 'the local users and groups are the same on all nodes', accountFinding),
   warning('nodes-jobs', "xCAT's scheduled jobs run on whichever node is active", jobFinding),
   warning(
     'nodes-own-copy',

@@ -11,6 +11,7 @@ import type { FileUse } from '../../resources/host-files/scan';
 import { rootAccount } from '../../resources/host-files/unsettled';
 import { versionFile, xcatRoot } from '../../xcat/layout';
 import { groupBy } from '../../xcat/references/change';
+import { accountAdvice } from './account-advice';
 import { globMatcher, ignoreFile, isCopiedOnlyByName, isLoadedByService } from './compared-paths';
 import { nonCopyRemedy } from './file-remedies';
 import type { Conflict } from './forecast';
@@ -276,11 +277,6 @@ function conflictText({ name, reason }: Conflict): string {
   return `${nameText(name)} ${reason}`;
 }
 
-function accountAdvice(conflicts: readonly Conflict[]): Remedy {
-  const hasOtherId = conflicts.some(({ name }) => !name.startsWith('/') && name !== rootAccount);
-  return hasOtherId ? 'give each of these accounts the same id on all nodes' : [];
-}
-
 function modeText({ own, other }: Pair, { name, here, there }: Difference<number>): string {
   if (here === undefined || there === undefined)
     return `the directory ${nameText(name)} is missing on ${here === undefined ? own.node : other.node}`;
@@ -315,8 +311,8 @@ export function minorFileFinding(pair: Pair): DetailedFinding {
   const differences = all.flatMap((one) => one.differences);
   const unmatched = own.unmatched?.filter((pattern) => other.unmatched?.includes(pattern)).map(nameText) ?? [];
   const modes = all.flatMap((one) => one.directories).map((one) => modeText(pair, one));
-  const ofAccounts = pair.forecast?.conflicts.filter(({ uses }) => uses.length === 0) ?? [];
-  const clashes = ofAccounts.map(conflictText);
+  const ofRoot = pair.forecast?.conflicts.filter(({ name, uses }) => name === rootAccount && uses.length === 0) ?? [];
+  const clashes = ofRoot.map(conflictText);
   const gaps = new Set([rest, local, packages].flatMap((one) => [...one.gaps, ...one.pending]));
   const parts = [
     ...(clashes.length > 0 ? [shortListText(clashes, namedLimit)] : []),
@@ -333,8 +329,7 @@ export function minorFileFinding(pair: Pair): DetailedFinding {
   return {
     ...ok(parts.join('; ')),
     remedy: [
-      accountAdvice(ofAccounts),
-      ofAccounts.some(({ name }) => name === rootAccount) ? passwordAdvice : [],
+      ofRoot.length > 0 ? passwordAdvice : [],
       remedy`copy what the management node needs with xcatha-setup sync PATH, and list the rest in ${ignoreFile}; to see each: ${{ command: 'xcatha-setup check --all' }}`,
     ],
     details: [

@@ -1,6 +1,6 @@
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { isBelow } from '../../host/files/paths';
-import { type AccountsForecast, forecastAccounts } from '../../resources/host-files/accounts/settle';
+import { type AccountsForecast, forecastAccounts } from '../../resources/host-files/accounts/summary';
 import { isBesideCredentials } from '../../resources/host-files/credentials';
 import { isAccountFile, isInXcat } from '../../resources/host-files/own-files';
 import type { OwnListing } from '../../resources/host-files/passive';
@@ -13,7 +13,7 @@ import { type HostListing, sharedStorageMarker } from './listing';
 /** `settles`: the next start removes the difference. `unlisted`: the passive node has yet to list the file. */
 export type Outlook = 'settles' | 'stays' | 'unlisted';
 
-export type Conflict = Pick<Unsettled, 'name' | 'reason' | 'uses'>;
+export type Conflict = Pick<Unsettled, 'name' | 'reason' | 'uses' | 'kind'>;
 
 /** What a start on the passive node would do with the files and accounts that move. It asks the rules that the start uses. */
 export class Forecast {
@@ -42,11 +42,11 @@ export class Forecast {
     this.linked = saved.used.filter(({ real }) => real);
     this.accounts = saved.accounts && own?.accounts && forecastAccounts(saved.accounts, own.accounts, isExempt);
     for (const conflict of this.accounts?.conflicts ?? []) {
-      const { name, reason, uses, isHostsOwn } = accountProblem(conflict, saved.distributed);
-      if (!isHostsOwn) this.conflicts.push({ name, reason: reason.replace('this host', passive.node), uses });
+      const { name, reason, uses, kind, isHostsOwn } = accountProblem(conflict, saved.distributed);
+      if (!isHostsOwn) this.conflicts.push({ name, reason: reason.replace('this host', passive.node), uses, kind });
     }
-    for (const { name, reason } of saved.accountConflicts ?? [])
-      this.conflicts.push({ name, reason: reason.replace('this host', active.node), uses: [] });
+    for (const { name, reason, kind } of saved.accountConflicts ?? [])
+      this.conflicts.push({ name, reason: reason.replace('this host', active.node), uses: [], kind });
     if (own?.accountsError) {
       const reason = `cannot be merged on ${passive.node}: ${own.accountsError}`;
       this.conflicts.push({ name: '/etc/passwd', reason, uses: saved.distributed.length > 0 ? ['source'] : [] });

@@ -25,7 +25,7 @@ import { type Header, readListing } from './report';
 export const tablesMs = 5000;
 
 /** The management node's files, as of this node's last listing. */
-function knownSavedFiles(): SavedListing | undefined {
+export function knownSavedFiles(): SavedListing | undefined {
   return loadCached<SavedListing>('saved-files') ?? undefined;
 }
 
@@ -44,11 +44,16 @@ export async function listSavedFiles(
   readTables: TableCache,
   deadline: Deadline,
 ): Promise<{ readonly savedFiles: SavedListing | undefined; readonly hasUnsettledSources: boolean }> {
-  await succeeds(keepEqualEdits(others, key, deadline));
+  // With many accounts it is large, so it is read again only after a save.
+  let saved = readLastRun()?.listing;
+  await succeeds(keepEqualEdits(saved, others, key, deadline));
   if (isForCommand) await succeeds(copyChangedImageTables(readTables, deadline.within(tablesMs)));
-  if (isForCommand || !readLastRun()?.listing) await settleInChild('save', deadline);
+  if (isForCommand || !saved) {
+    await settleInChild('save', deadline);
+    saved = readLastRun()?.listing;
+  }
   const { unsettled, failure } = readReport();
-  const savedFiles = failure ? undefined : readLastRun()?.listing;
+  const savedFiles = failure ? undefined : saved;
   if (JSON.stringify(savedFiles) !== JSON.stringify(knownSavedFiles())) await rememberSavedFiles(savedFiles);
   return { savedFiles, hasUnsettledSources: unsettled.length > 0 || failure !== undefined };
 }
@@ -83,8 +88,12 @@ export async function listPassiveFiles(
 }
 
 /** Ends a conflict on the active node if the administrator has given the former active one the same file. @throws Error. */
-async function keepEqualEdits(others: ReadonlyMap<string, Header>, key: Buffer, deadline: Deadline): Promise<void> {
-  const saved = readLastRun()?.listing;
+async function keepEqualEdits(
+  saved: SavedListing | undefined,
+  others: ReadonlyMap<string, Header>,
+  key: Buffer,
+  deadline: Deadline,
+): Promise<void> {
   if (!saved?.unsettled.length) return;
   const local = new LocalFiles([]);
   await local.read(saved.unsettled, deadline);

@@ -3,8 +3,8 @@ import { remedyText } from '../../findings/remedy';
 import { Deadline } from '../../ocf/deadline';
 import { errorText } from '../../ocf/failure';
 import { keyFromCorosync } from '../../pacemaker/attribute-records';
-import { type AccountsForecast, forecastAccounts, summarizeHost } from '../../resources/host-files/accounts/settle';
-import { readHostRecord } from '../../resources/host-files/host-record';
+import { type AccountsForecast, forecastAccounts, summarizeHost } from '../../resources/host-files/accounts/summary';
+import { accountMemoryOf, readHostRecord } from '../../resources/host-files/host-record';
 import { movesAccounts } from '../../resources/host-files/own-files';
 import { listOwnFiles } from '../../resources/host-files/passive';
 import { obstacleFindings } from './checks';
@@ -84,7 +84,7 @@ export async function comparisonForPlan(host: Newcomer): Promise<WarningsAndNote
   }
 }
 
-/** What the plan of a host that is set up says of the accounts that the next move changes. Changes nothing, and never throws. */
+/** What the plan of a host that is set up says of the accounts that the passive host has yet to merge. Changes nothing, and never throws. */
 export async function accountsForPlan({
   node,
   clusterNodes,
@@ -102,7 +102,7 @@ export async function accountsForPlan({
     const accounts =
       active?.node === node
         ? other?.listing.ownFiles?.accounts
-        : await summarizeHost(readHostRecord(saved.origin).accounts);
+        : await summarizeHost(accountMemoryOf(readHostRecord(saved.origin)));
     return accountWarnings(other?.node ?? node, accounts && forecastAccounts(saved.accounts, accounts, isIgnored));
   } catch {
     return [];
@@ -116,6 +116,6 @@ function accountWarnings(node: string, forecast: AccountsForecast | undefined): 
   );
   if (texts.length === 0) return [];
   return [
-    `the next move to ${node} will ${texts.join('; ')}. To keep accounts from moving, list /etc/passwd in ${ignoreFile}`,
+    `${node} merges the management node's accounts, which will ${texts.join('; ')}. To keep accounts from moving, list /etc/passwd in ${ignoreFile}`,
   ];
 }

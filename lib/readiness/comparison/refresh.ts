@@ -28,6 +28,7 @@ import { noticeChanges } from './changes';
 import { globMatcher } from './compared-paths';
 import { hasUnreadFiles, type Listing, type PassiveWrites } from './listing';
 import { listPassiveFiles, listSavedFiles, rememberSavedFiles, tablesMs } from './moving-listing';
+import { accountsAfterMerge, isMergeDue } from './passive-accounts';
 import { findPassiveWrites, resetPassiveWrites } from './passive-writes';
 import {
   type Header,
@@ -51,6 +52,8 @@ export const compareTimer = 'xcatha-compare.timer';
 const limitMs = 50_000;
 /** `check` also waits for a busy xcatd. */
 const checkLimitMs = 80_000;
+/** Even an active node whose responder only its timer starts answers in this time. */
+const accountsMs = 40_000;
 /** How often the timer reads `scopeTables` and all tables, and confirms a listing that has not changed, in seconds. */
 const periodSeconds = { scope: 600, allTables: 3600, confirm: 300 };
 /** A listing that takes long is confirmed less often: after this many times its duration, but well before it is stale. */
@@ -113,7 +116,8 @@ async function refresh(cause: Cause, readTables: TableCache, deadline: Deadline)
     : { ...former, tablesError: undefined, scope: await adoptedScope(former.scope, others, key, deadline) };
   if (state.scope.tables) noteNodeNetworks(state.scope.tables.networks);
   const ignoredByOthers = [...others.values()].flatMap(({ ignored = [] }) => ignored);
-  const [activeNode] = [...others].find(([, head]) => head.isActive && !isActive) ?? [];
+  const [activeNode, activeHead] = [...others].find(([, head]) => head.isActive && !isActive) ?? [];
+  const savedAccounts = savedFiles?.accountVersions;
   const slice = deadline.within(sliceMs[cause]);
   const search = (ignored: readonly string[]) =>
     findPassiveWrites(
@@ -130,10 +134,13 @@ async function refresh(cause: Cause, readTables: TableCache, deadline: Deadline)
     published?.isActive === isActive &&
     published.scopeId === keyedDigest(state.scope, key) &&
     published.hasUnsettledSources === hasUnsettledSources &&
+    !isMergeDue(activeHead, published) &&
     JSON.stringify([noticed, state.scopeDue, state.allTablesDue, searched, ignoredByOthers]) ===
       JSON.stringify([former.noticed, former.scopeDue, former.allTablesDue, former.ownCopy, former.ignoredByOthers]);
   if (isCurrent && cause === 'timer' && uptimeSeconds() < state.measurementDue) return undefined;
 
+  const source = { activeNode, activeHead, key, scope: state.scope, ignoredByOthers };
+  const mergedAccounts = await accountsAfterMerge(savedAccounts, source, published, deadline.within(accountsMs));
   const began = uptimeSeconds();
   const [measured] = await Promise.all([
     listHost({ isActive, scope: state.scope, ignoredByOthers }, key, deadline),
@@ -152,11 +159,13 @@ async function refresh(cause: Cause, readTables: TableCache, deadline: Deadline)
   const head = {
     id,
     scopeId: keyedDigest(listing.scope, key),
-    stateId: keyedDigest([id, noticed], key),
+    stateId: keyedDigest([id, noticed, mergedAccounts], key),
     isActive,
     hasOwnWrites: ownCopy?.hasBootFiles,
     hasUnsettledSources,
     ignored: ignored.slice(0, headPatterns),
+    savedAccounts,
+    mergedAccounts,
   };
   await publish(listing, head, published && { ...published, node }, key, deadline);
   await saveCached('comparison', {

@@ -14,6 +14,7 @@ import {
   readRecordsOrErrors,
 } from '../../pacemaker/attribute-records';
 import { nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
+import type { AccountVersions } from '../../resources/host-files/accounts/versions';
 import { configurationDirectory } from '../../xcat/layout';
 import { loadCached, saveCached } from '../cache';
 import type { Listing } from './listing';
@@ -40,6 +41,19 @@ export interface Header {
   readonly hasUnsettledSources?: boolean | undefined;
   /** The patterns of its own ignore file, so that the other hosts need not list those files either. */
   readonly ignored?: readonly string[];
+  /** On the active node, unless the accounts do not move. Release 0.13.0 has neither of these two. */
+  readonly savedAccounts?: AccountVersions | undefined;
+  readonly mergedAccounts?: MergedAccounts;
+}
+
+/** How far a host has got with the management node's accounts. */
+export interface MergedAccounts {
+  /** The last one that it has merged or saved since its boot. */
+  readonly version?: string | undefined;
+  /** Why its last merge has failed. */
+  readonly error?: string | undefined;
+  /** A list of the accounts that are locked, deleted or damaged only on this host. */
+  readonly revoked?: string | undefined;
 }
 
 /** The key of the reports: corosync's, or that of keyFromXcatCa once `refreshReport` has run. */
@@ -154,6 +168,7 @@ export function publishNoKeyHeader(deadline: Deadline): Promise<void> {
 
 /** For a node that leaves the pair. Never throws. */
 export async function withdrawReport(deadline: Deadline): Promise<void> {
-  for (const attribute of [nodeAttributes.listingHeader, nodeAttributes.listing, nodeAttributes.description])
+  const { listingHeader, listing, description, accounts } = nodeAttributes;
+  for (const attribute of [listingHeader, listing, description, accounts])
     await succeeds(setAttribute(attribute, noValue, { deadline }));
 }

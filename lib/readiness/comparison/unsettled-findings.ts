@@ -33,7 +33,7 @@ function unsettledRemedy(all: readonly Unsettled[], forErrors: string): Remedy {
     .join(' ')}`;
   return [
     all.some(({ choices }) => choices.length === 0) ? forErrors : [],
-    all.some(({ name }) => !name.startsWith('/') && name !== rootAccount)
+    all.some(({ name, kind }) => !name.startsWith('/') && name !== rootAccount && kind !== 'own')
       ? "give each account the management node's id here"
       : [],
     all.some(({ choices }) => choices.includes('take'))

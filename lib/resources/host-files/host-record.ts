@@ -6,7 +6,7 @@ import { keepContent } from '../../host/files/kept-copy';
 import { listPaths, readLocalFile } from '../../host/files/local-file';
 import { entryExists, isBelow, parentDirs } from '../../host/files/paths';
 import { tryCall } from '../../ocf/failure';
-import type { AgreedAccounts } from './accounts/settle';
+import type { AccountMemory } from './accounts/memory';
 import type { FileState } from './file-state';
 
 // What a host keeps on its own disk: what it has agreed on with the management node, and the files that it has replaced. The shared
@@ -21,7 +21,8 @@ export interface HostRecord {
   revision?: string;
   /** By path, the `savedAt` of the entry that this host last had as the active node. */
   savedAt?: Record<string, number>;
-  accounts?: AgreedAccounts | undefined;
+  accounts?: AccountMemory['agreed'] | undefined;
+  apartAccounts?: AccountMemory['apart'];
   /** By path, what this host had before files arrived in /opt/xcat with which xcatd has not started yet. */
   untested: Record<string, FormerFile>;
 }
@@ -53,6 +54,15 @@ export async function writeHostRecord(record: HostRecord): Promise<void> {
   if (JSON.stringify(record) !== readLocalFile(hostRecordFile)) await writeJsonFile(hostRecordFile, record);
 }
 
+export function accountMemoryOf({ accounts = {}, apartAccounts }: HostRecord): AccountMemory {
+  return { agreed: accounts, apart: apartAccounts };
+}
+
+export function rememberAccounts(record: HostRecord, { agreed, apart }: AccountMemory): void {
+  record.accounts = agreed;
+  record.apartAccounts = apart;
+}
+
 /** The copies of the files that one run replaces or deletes. */
 export class ReplacedFiles {
   readonly directory = join(replacedDirectory, new Date().toISOString().replaceAll(':', '-'));
@@ -65,6 +75,12 @@ export class ReplacedFiles {
   /** The first copy of a path stays. Takes and throws as keepContent. */
   async keep(path: string, content: Buffer | string): Promise<void> {
     if (!entryExists(this.copyOf(path))) await keepContent(path, this.copyOf(path), content);
+  }
+
+  /** Keeps an account file, and logs where. Throws system errors. */
+  async keepAccountFile(path: string, log: (line: string) => void): Promise<void> {
+    await this.keep(path, Buffer.from(readLocalFile(path, 'latin1') ?? '', 'latin1'));
+    log(`the former ${path} is kept as ${this.copyOf(path)}`);
   }
 
   /** For a file that was not replaced after all. The copies of each retry would push all others out. Never throws. */

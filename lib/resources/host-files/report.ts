@@ -5,7 +5,9 @@ import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { errorText, tryCall } from '../../ocf/failure';
 import { dataSetInUse } from '../../xcat/attached-data';
-import type { SavedAccounts, SavedSummary } from './accounts/settle';
+import type { AccountConflict, SavedAccounts } from './accounts/settle';
+import type { SavedSummary } from './accounts/summary';
+import type { AccountVersions } from './accounts/versions';
 import type { Occasion } from './request';
 import type { SavedFile } from './rule';
 import type { FileUse, UsedPath } from './scan';
@@ -28,6 +30,8 @@ export interface Unsettled {
   readonly putBack?: string | undefined;
   /** This host has the file, and the management node does not. */
   readonly isSurplus?: boolean;
+  /** Only of a conflict between accounts. */
+  readonly kind?: AccountConflict['kind'] | undefined;
   /** It is a system account that no synclist distributes, and so belongs to the host. */
   readonly isHostsOwn?: boolean;
 }
@@ -67,8 +71,9 @@ export interface SavedListing {
   /** The paths at which the active node does not have these. */
   readonly unsettled: readonly string[];
   readonly accounts?: SavedSummary | undefined;
+  readonly accountVersions?: AccountVersions | undefined;
   /** Those that the active node itself has in conflict, and that no synclist distributes. */
-  readonly accountConflicts?: readonly Pick<Unsettled, 'name' | 'reason'>[];
+  readonly accountConflicts?: readonly Pick<Unsettled, 'name' | 'reason' | 'kind'>[];
   /** The account files that a synclist distributes. */
   readonly distributed: readonly string[];
 }

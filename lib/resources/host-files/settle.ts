@@ -4,11 +4,13 @@ import { packageDatabases } from '../../host/packages';
 import { readMounts } from '../../host/storage/mounts';
 import { errorText } from '../../ocf/failure';
 import { asWarning } from '../../ocf/log';
-import { type SettledAccounts, settleAccounts, summarizeSaved } from './accounts/settle';
+import { type SettledAccounts, settleAccounts } from './accounts/settle';
+import { summarizeSaved } from './accounts/summary';
+import { nextVersions } from './accounts/versions';
 import { Arrival } from './arrival';
 import { isBesideCredentials } from './credentials';
 import { LocalFiles, versionOf } from './file-state';
-import { type HostRecord, readHostRecord, writeHostRecord } from './host-record';
+import { accountMemoryOf, type HostRecord, readHostRecord, rememberAccounts, writeHostRecord } from './host-record';
 import { accountFiles, isInXcat, isSoftwarePath, movesAccounts, ownFileReader, withHostFilesLock } from './own-files';
 import {
   type Choice,
@@ -28,7 +30,7 @@ import { type Survey, surveyPaths, type UsedPath } from './scan';
 import { type Index, Store } from './store';
 import { searchedPlaces, strayEntries } from './strays';
 import { migrateSynclistCopies } from './synclist-copies';
-import { accountProblem, fileProblem, matters } from './unsettled';
+import { accountProblems, fileProblem, matters } from './unsettled';
 
 // The files and accounts that xCAT reads outside the shared paths move with the management node (docs/design.md, section 2). One run
 // merges the accounts, installs the files that this host may take, and then saves those that it has changed.
@@ -90,23 +92,22 @@ class Run {
     try {
       this.accounts = await settleAccounts({
         saved: this.lastRun?.unsavedAccounts ?? index.accounts,
-        agreed: this.record.accounts,
+        memory: accountMemoryOf(this.record),
         isContinuing: this.lastRun?.areAccountsSettled === true,
         keepOwn: this.choices.keep,
+        takeSaved: this.choices.take,
         isIgnored: exclusions.isIgnored,
-        async keep(path) {
-          await replaced.keep(path, Buffer.from(readLocalFile(path, 'latin1') ?? '', 'latin1'));
-          log.info(`the former ${path} is kept as ${replaced.copyOf(path)}`);
-        },
+        keep: (path) => replaced.keepAccountFile(path, log.info),
+        skipped: exclusions.skipped,
         log: log.info,
         deadline: deadline.within(accountsMs),
       });
-      if (this.accounts.saved === index.accounts) this.record.accounts = this.accounts.agreed;
+      if (this.accounts.saved === index.accounts) rememberAccounts(this.record, this.accounts.memory);
     } catch (error) {
       const name = '/etc/passwd';
       const what = this.lastRun?.areAccountsSettled ? 'saved' : "merged with the management node's accounts";
       const isStale = !this.lastRun?.areAccountsSettled && this.distributed().length > 0;
-      const reason = `could not be ${what}: ${errorText(error)}`;
+      const reason = `could not be ${what}, so access that is revoked on one host may work on another: ${errorText(error)}`;
       this.unsettled.set(name, { name, reason, uses: [isStale ? 'source' : 'credentials'], choices: [] });
     }
   }
@@ -165,8 +166,9 @@ class Run {
     await store.commit({ ...saved, accounts, distributed: this.distributed(), searched }, request.deadline);
     files.remember();
     this.recordSaved(unsettled);
-    record.accounts = this.accounts?.agreed ?? record.accounts;
-    const listing = listingOf(store.index, request.used?.paths ?? [], [...unsettled]);
+    if (this.accounts) rememberAccounts(record, this.accounts.memory);
+    const accountVersions = accounts && nextVersions(this.lastRun?.listing?.accountVersions, accounts);
+    const listing = { ...listingOf(store.index, request.used?.paths ?? [], [...unsettled]), accountVersions };
     await this.report({ listing, watched: this.watched(files), isIncomplete: saving.isIncomplete });
   }
 
@@ -249,11 +251,11 @@ class Run {
     const { store, record, accounts, lastRun } = this;
     // On a full disk, the index still has the versions that this host has had.
     await writeHostRecord(record).catch(() => undefined);
-    const conflicts = accounts?.conflicts.map((one) => accountProblem(one, this.distributed())) ?? [];
+    const conflicts = accountProblems(accounts?.conflicts ?? [], this.distributed());
     for (const conflict of conflicts) this.unsettled.set(conflict.name, conflict);
     const accountConflicts = conflicts
-      .filter(({ uses, isHostsOwn }) => uses.length === 0 && !isHostsOwn)
-      .map(({ name, reason }) => ({ name, reason }));
+      .filter(({ uses, isHostsOwn, kind }) => uses.length === 0 && !isHostsOwn && kind !== 'lost')
+      .map(({ name, reason, kind }) => ({ name, reason, kind }));
     const unsavedAccounts = accounts ? accounts.saved : lastRun?.unsavedAccounts;
     const hasErrors = [...this.unsettled.values()].some(({ choices }) => choices.length === 0);
     this.publish(
@@ -282,7 +284,9 @@ class Run {
     writeLastRun({ ...lastRun, unsettled });
     writeReport({
       failure,
-      unsettled: unsettled.filter((one) => one.putBack || matters(one.name, one.uses, files[one.name])),
+      unsettled: unsettled.filter(
+        (one) => one.putBack || one.kind === 'lost' || matters(one.name, one.uses, files[one.name]),
+      ),
     });
   }
 }

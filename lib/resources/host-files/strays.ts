@@ -1,6 +1,7 @@
 import { filterByGlob } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { versionFile } from '../../xcat/layout';
+import { isAccountFile } from './own-files';
 import type { UsedPaths } from './request';
 import { absent } from './rule';
 import type { OwnState } from './save';
@@ -20,6 +21,8 @@ export function strayEntries(
   const entries = paths.flatMap((path): [string, StoredFile][] => {
     const file = scanned.get(path);
     if (!file || path in index.files || file.stats.ctimeMs >= takenOverAt || isBelow(path, newPlaces)) return [];
+    // These are merged, and so not in the index.
+    if (isAccountFile(path)) return [];
     const { release } = ownFile(path);
     // The index has xCAT's own files only if no package has installed them, and only those of one release.
     if (release !== undefined && release !== index.files[versionFile]?.release) return [];

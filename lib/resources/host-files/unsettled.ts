@@ -1,4 +1,5 @@
-import type { AccountConflict } from './accounts/settle';
+import { shortListText } from '../../findings/finding';
+import { type AccountConflict, lostAccounts } from './accounts/decide';
 import type { Choice, Unsettled } from './report';
 import { type Decision, mayBeTaken, type OwnFile, type SavedFile } from './rule';
 import type { FileUse } from './scan';
@@ -54,9 +55,26 @@ export function accountProblem(
     name,
     reason: `conflicts${where}: ${reason}`,
     uses: sources.length > 0 ? ['source'] : [],
-    choices: ['keep'],
+    kind,
+    choices: kind === 'own' ? ['take', 'keep'] : ['keep'],
     isHostsOwn: kind === 'system' && sources.length === 0 && name !== rootAccount,
   };
+}
+
+/** For the active node. The accounts that it has lost may be thousands, and are decided together. */
+export function accountProblems(conflicts: readonly AccountConflict[], distributed: readonly string[]): Unsettled[] {
+  const problems = conflicts.map((one) => accountProblem(one, distributed));
+  const lost = problems.filter(({ kind }) => kind === 'lost');
+  if (lost.length === 0) return problems;
+  const usersFirst = lost.map(({ name }) => name).sort((one, other) => other.charCodeAt(0) - one.charCodeAt(0));
+  const together: Unsettled = {
+    name: lostAccounts,
+    kind: 'lost',
+    reason: `or another account file has lost ${shortListText(usersFirst)}; that may be damage, so these accounts stay open on the other host`,
+    uses: lost.some(({ uses }) => uses.length > 0) ? ['source'] : [],
+    choices: ['take', 'keep'],
+  };
+  return [together, ...problems.filter(({ kind }) => kind !== 'lost')];
 }
 
 /** Whether xCAT reads a file. Of /opt/xcat it reads its own files and the Perl modules, unless a table names more. */

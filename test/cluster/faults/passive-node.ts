@@ -190,7 +190,8 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
       {
         what: 'an owner of shared files has another uid',
         onActive: { make: 'useradd -M -u 4711 keeper; install -d -o keeper /install/kept', undo: '' },
-        make: 'useradd -M -u 4712 keeper',
+        // This host may have merged the account already.
+        make: 'useradd -M -u 4712 keeper || usermod -u 4712 keeper',
         undo: 'usermod -u 4711 keeper',
         reason: /^nodes-accounts: user 4711, who owns files there, is keeper/m,
       },

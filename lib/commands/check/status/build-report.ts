@@ -29,7 +29,8 @@ import type { GroupState, MemberReport, StatusReport, UnitReport } from './repor
 
 /** Builds the report from the facts. Never throws. */
 export function buildStatusReport(found: StatusFacts): StatusReport {
-  const { settings, storage, readiness } = found;
+  const { settings, storage } = found;
+  const readiness = withAccountLag(found);
   const cluster = valueIfKnown(found.cluster);
   const situation = cluster?.situation;
   const owner = valueIfKnown(storage)?.owner;
@@ -65,6 +66,11 @@ export function buildStatusReport(found: StatusFacts): StatusReport {
     failures: failureTexts(cluster, history),
     notes: statusNotes(found),
   };
+}
+
+function withAccountLag({ readiness, accountLag }: StatusFacts): StatusReport['readiness'] {
+  const { remarks } = (accountLag && valueIfKnown(accountLag)) ?? {};
+  return readiness.map((one) => ({ ...one, remarks: one.remarks.concat(remarks?.get(one.node) ?? []) }));
 }
 
 function clusterProblem({ cluster }: StatusFacts): string | undefined {

@@ -21,6 +21,7 @@ import { selinuxFaults } from '../../../inspection/rules/selinux';
 import { Deadline } from '../../../ocf/deadline';
 import { tryCall } from '../../../ocf/failure';
 import { verdictFactQueries } from '../../../readiness/check';
+import { type AccountLag, readAccountLag } from '../../../readiness/comparison/account-lag';
 import { ownWritesNotes } from '../../../readiness/comparison/passive-writes-finding';
 import { readHeaders, reportKey } from '../../../readiness/comparison/report';
 import { unsettledElsewhere, unsettledFindings } from '../../../readiness/comparison/unsettled-findings';
@@ -82,6 +83,7 @@ export interface StatusFacts extends Results<ReturnType<typeof commonQueries>> {
   readonly backupDuty?: Fact<BackupDuty>;
   /** The files and accounts of the active node that are not the management node's. */
   readonly sources?: Fact<readonly Finding[]>;
+  readonly accountLag?: Fact<AccountLag | undefined>;
   /** Why the shared files are older than the active node's packages. */
   readonly outdatedFiles?: Fact<Finding | undefined>;
   /** The images that have not been packed since a restore. Only a node that has the storage knows them. */
@@ -127,6 +129,7 @@ export async function statusFacts({ withBoots = false } = {}): Promise<StatusFac
       if (dataSetInUse()) return unsettledFindings(readReport());
       return valueIfKnown(await cluster()) ? unsettledElsewhere(reportKey(), deadline) : [];
     }),
+    accountLag: fact(async () => valueIfKnown(await cluster()) && readAccountLag(deadline)),
     outdatedFiles: fact(async () => updateProblem(valueIfKnown(await cluster())?.situation.activeNode, deadline)),
     imagesToPack: fact(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;

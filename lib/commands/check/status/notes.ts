@@ -58,12 +58,17 @@ export function statusNotes(found: StatusFacts): Note[] {
     ...(cluster ? wrongDeviceNotes(cluster, found) : []),
     ...(cluster ? clusterNotes(cluster, found) : []),
     ...((found.sources && valueIfKnown(found.sources)) ?? []),
+    ...accountLagNotes(found),
     ...(found.ownWrites ?? []),
     ...(found.selinuxFaults ?? []),
     ...[(found.outdatedFiles && valueIfKnown(found.outdatedFiles)) ?? []].flat(),
     ...unpackedImageFindings((found.imagesToPack && valueIfKnown(found.imagesToPack)) ?? []),
     ...((found.abandonedMarkers && valueIfKnown(found.abandonedMarkers)) ?? []).map(abandonedMarkerFinding),
   ];
+}
+
+function accountLagNotes({ accountLag }: StatusFacts): readonly Note[] {
+  return (accountLag && valueIfKnown(accountLag)?.findings) ?? [];
 }
 
 /** An interrupted run of xcatha-setup, which continues only when it is started again. */

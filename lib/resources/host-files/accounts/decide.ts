@@ -1,38 +1,54 @@
+import { hasSeen } from '../stamp';
+import { isDamage } from './damage';
 import {
-  type AgreedAccounts,
   accountOf,
+  accountsOfMembership,
   byName,
   type Entry,
   type HostAccounts,
   hasHadId,
+  isEmptyRootPassword,
   isMembership,
   isSame,
   isSystemAccount,
+  label,
   rootPassword,
   type SavedAccounts,
   type SavedEntry,
   unlessDeleted,
 } from './entries';
+import { deliberateLocks, locksBeyond, locksOf, withLocks } from './locks';
+import { type AccountMemory, type AgreedVersion, type ApartEntry, agreedVersion } from './memory';
 
 export interface AccountConflict {
   /** `user:NAME` or `group:NAME`. If one id has two names, the management node's. */
   readonly name: string;
   readonly reason: string;
-  /** `system` concerns only a system account or root's password. */
-  readonly kind: 'clash' | 'system';
+  /**
+   * `clash`: the ids or groups do not fit. `own`: only this host has the account. `lost`: this host has deleted or lost it. `system`
+   * concerns only a system account or root's password.
+   */
+  readonly kind: 'clash' | 'own' | 'lost' | 'system';
   /** The account files that differ because of it. */
   readonly files: readonly string[];
 }
 
+/** As a choice, it stands for all accounts that this host has lost. */
+export const lostAccounts = '/etc/passwd';
+
 export interface MergeRules {
   /** This host was the last to settle with the saved accounts, so its differences are edits on the active node. */
   readonly isContinuing: boolean;
-  /** The conflicts in which the administrator has chosen this host's version. */
-  readonly keepOwn: readonly string[];
+  /** The accounts for which the administrator has chosen this host's version, or the management node's. */
+  readonly keepOwn?: readonly string[];
+  readonly takeSaved?: readonly string[];
   readonly isIgnored: (name: string) => boolean;
 }
 
-/** Decides what becomes of each entry. One that is neither taken nor held stays as this host has it, and is saved. Changes nothing. */
+/**
+ * Decides what becomes of each entry. One that is neither taken nor held stays as this host has it, and is saved when this host is active.
+ * Access that the active node has revoked is given again only there. Changes nothing.
+ */
 export class Merge {
   readonly own: ReadonlyMap<string, Entry>;
   readonly saved: ReadonlyMap<string, SavedEntry>;
@@ -40,35 +56,60 @@ export class Merge {
   readonly taken = new Set<string>();
   /** Each side keeps its version. */
   readonly held = new Set<string>();
-  readonly conflicts: AccountConflict[] = [];
+  /** The held accounts that this host has deleted or lost. */
+  readonly lost = new Set<string>();
+  /** The locks that the management node's version of a held user gets from this host. */
+  readonly locksToSave = new Map<string, readonly string[]>();
+  /** The entries that this host may have to write. */
+  readonly written: ReadonlySet<string>;
+  /** The locks that an entry has on this host, whichever version it gets. */
+  private readonly addedLocks = new Map<string, readonly string[]>();
   /** The held accounts whose memberships are held too. */
   private readonly isolated = new Set<string>();
+  private readonly reported = new Map<string, AccountConflict>();
   private readonly unsettled: ReadonlySet<string>;
+  private readonly keepOwn: ReadonlySet<string>;
+  private readonly takeSaved: ReadonlySet<string>;
+  private readonly isDamaged: boolean;
 
   constructor(
     saved: SavedAccounts,
     private readonly host: HostAccounts,
-    private readonly agreed: AgreedAccounts,
+    private readonly memory: AccountMemory,
     private readonly rules: MergeRules,
   ) {
     this.own = byName(host.entries);
     this.saved = byName(saved.entries);
     this.unsettled = new Set(saved.unsettled);
+    this.keepOwn = new Set(rules.keepOwn);
+    this.takeSaved = new Set(rules.takeSaved);
+    this.isDamaged = isDamage(
+      saved.entries.filter((entry) => this.isDeletedOnActiveNode(entry)),
+      host,
+    );
     const names = [...this.saved.keys(), ...[...this.own.keys()].filter((name) => !this.saved.has(name))];
     for (const name of names) if (!isMembership(name)) this.decideAccount(name);
     this.holdWhatDoesNotFit();
+    for (const name of this.isolated) this.exchangeLocks(name);
     for (const name of names) if (isMembership(name)) this.decideMembership(name);
+    this.written = new Set([...this.taken, ...this.addedLocks.keys()]);
+  }
+
+  get conflicts(): AccountConflict[] {
+    return [...this.reported.values()];
   }
 
   /** The entry that this host has after the merge. */
   result(name: string): Entry | undefined {
-    return this.taken.has(name) ? unlessDeleted(this.saved.get(name)) : this.own.get(name);
+    const entry = this.taken.has(name) ? unlessDeleted(this.saved.get(name)) : this.own.get(name);
+    const locks = this.addedLocks.get(name);
+    return entry && locks ? withLocks(entry, locks) : entry;
   }
 
   /** All entries that this host has after the merge. */
   results(): Map<string, Entry> {
     const results = new Map(this.own);
-    for (const name of this.taken) {
+    for (const name of this.written) {
       const entry = this.result(name);
       if (entry) results.set(name, entry);
       else results.delete(name);
@@ -76,10 +117,14 @@ export class Merge {
     return results;
   }
 
+  /** The entries that the merge changes on this host. */
+  differing(): string[] {
+    return [...this.written].filter((name) => !isSame(this.own.get(name), this.result(name)));
+  }
+
   /** The users and groups that the merge adds, changes and deletes on this host. */
   changes(): Record<'added' | 'changed' | 'deleted', string[]> {
-    const differing = [...this.taken].filter((name) => !isSame(this.own.get(name), this.saved.get(name)));
-    const accounts = [...new Set(differing.map(accountOf))];
+    const accounts = [...new Set(this.differing().map(accountOf))];
     return {
       added: accounts.filter((name) => !this.own.has(name) && this.result(name)),
       changed: accounts.filter((name) => this.own.has(name) && this.result(name)),
@@ -87,57 +132,166 @@ export class Merge {
     };
   }
 
-  /** Whether a difference in this entry was made on the active node. */
-  isEdit(name: string): boolean {
-    return this.rules.isContinuing && !this.unsettled.has(name);
+  /** The users that this host keeps out although the management node does not, apart from conflicts. */
+  lockedOnlyHere(): string[] {
+    const isLockedHere = (saved: SavedEntry) => {
+      if (saved.isDeleted || saved.isSystem || this.held.has(saved.name)) return false;
+      const entry = this.result(saved.name);
+      return !entry || (entry.content !== saved.content && locksBeyond(locksOf(entry), locksOf(saved)).length > 0);
+    };
+    const users = [...this.saved.values()].filter(({ name }) => name.startsWith('user:') || name === rootPassword);
+    return users.filter(isLockedHere).map(({ name }) => accountOf(name));
   }
 
-  /** Whether the management node's entry is as it was when this host last had it too. */
+  /** Whether a difference in this entry was made on the active node. In the first run, all were. */
+  isEdit(name: string): boolean {
+    return this.saved.size === 0 || (this.rules.isContinuing && !this.unsettled.has(name));
+  }
+
+  isIgnored(name: string): boolean {
+    return (isMembership(name) ? accountsOfMembership(name) : [accountOf(name)]).some(this.rules.isIgnored);
+  }
+
+  agreed(name: string): AgreedVersion | undefined {
+    return agreedVersion(this.memory.agreed, name);
+  }
+
+  /** Whether this host has known the account, but not the event with this stamp. */
+  hasMissed(name: string, stamp: string | undefined): boolean {
+    if (stamp === undefined || this.isEdit(name)) return false;
+    const known = [this.agreed(name)?.stamp, this.apart(name)?.stamp].filter((one) => one !== undefined);
+    return known.length > 0 && !known.some((one) => hasSeen(one, stamp));
+  }
+
+  /** Whether the name has been deleted and given again since this host's last merge, so that what it has is the former account's. */
+  private isReplaced(name: string): boolean {
+    const own = this.own.get(name);
+    const saved = this.saved.get(name);
+    return this.hasMissed(name, saved?.deletion) && !(own && isSystemAccount(own, saved));
+  }
+
+  private apart(name: string): ApartEntry | undefined {
+    return this.memory.apart?.[name];
+  }
+
+  /** Whether this host has had the management node's version in common with it, or a later one. */
   private isAgreed(saved: SavedEntry): boolean {
-    return this.agreed[saved.name] === saved.stamp;
+    return hasSeen(this.agreed(saved.name)?.stamp, saved.stamp);
+  }
+
+  /** Whether the management node's entry has gone back behind what this host knows, as with a snapshot. */
+  private isOutdated(saved: SavedEntry): boolean {
+    return this.isAgreed(saved) && this.agreed(saved.name)?.stamp !== saved.stamp;
+  }
+
+  /** Whether the active node has lost this account since its last run. It may have had it with another id. */
+  private isDeletedOnActiveNode({ name, isDeleted }: SavedEntry): boolean {
+    if (!this.rules.isContinuing || isDeleted || this.own.has(name) || isMembership(name)) return false;
+    return (this.isEdit(name) || this.apart(name)?.state === 'had') && !this.isIgnored(name);
+  }
+
+  /** A user stands for its memberships too, and for the group of its name. */
+  private isChosen(choices: ReadonlySet<string>, name: string): boolean {
+    if (choices.size === 0) return false;
+    if (name === rootPassword) return choices.has('user:root');
+    if (isMembership(name)) return accountsOfMembership(name).some((account) => this.isChosen(choices, account));
+    const own = this.own.get(name);
+    const saved = this.saved.get(name);
+    const isLost = own ? own.isPartial && !saved?.isPartial : this.apart(name)?.state === 'lost';
+    const isNamed = (choices.has(name) && name !== 'user:root') || (isLost === true && choices.has(lostAccounts));
+    // Of a system account, only the id is saved, so it cannot be taken.
+    if (own ? isSystemAccount(own, saved) : saved?.isSystem) return isNamed && choices === this.keepOwn;
+    return isNamed || choices.has(name.replace(/^group:/, 'user:'));
   }
 
   private decideAccount(name: string): void {
     const own = this.own.get(name);
     const saved = this.saved.get(name);
-    if (this.rules.isIgnored(accountOf(name))) this.isolate(name);
-    else if (!saved || this.isEdit(name)) return;
-    else if (saved.isDeleted) this.decideDeleted(own, saved);
-    else if (isSame(own, saved) || this.rules.keepOwn.includes(accountOf(name))) return;
-    else if (own?.id === saved.id) this.decideContent(own, saved);
+    if (this.isIgnored(name)) this.isolate(name);
+    else if (own && name === rootPassword) this.decideRootPassword(own, saved);
+    else if (this.isChosen(this.takeSaved, name)) this.taken.add(name);
+    else if (this.isChosen(this.keepOwn, name)) return;
+    else if (!saved || saved.isDeleted) this.decideUnsaved(name, own, saved);
+    else if (this.isReplaced(name) && !saved.isSystem) this.taken.add(name);
+    else if (!own) this.decideMissing(saved);
+    else if (own.isPartial && !saved.isPartial && !saved.isSystem && own.id === saved.id) this.decideLostLine(saved);
+    else if (this.isEdit(name) || isSame(own, saved)) return;
+    else if (own.id === saved.id) this.decideContent(own, saved);
     else this.decideId(own, saved);
   }
 
-  private decideDeleted(own: Entry | undefined, saved: SavedEntry): void {
-    const wasOrdinary = saved.formerIds !== undefined;
-    if (!wasOrdinary || this.rules.keepOwn.includes(saved.name)) return;
-    // An interrupted merge may have left its line in a shadow file.
-    if (!own) this.taken.add(saved.name);
-    if (!own || this.isAgreed(saved) || isSystemAccount(own, saved)) return;
-    // With an id that the management node never had, it is another account, unless this host has renumbered it.
-    if (hasHadId(saved, own) || saved.name in this.agreed) this.taken.add(saved.name);
+  /** Each host keeps the password with which it was installed, until that of the active node is changed. */
+  private decideRootPassword(own: Entry, saved: SavedEntry | undefined): void {
+    const { name } = own;
+    const apart = this.apart(name);
+    const isEmpty = isEmptyRootPassword(own);
+    const isChangedHere = this.isEdit(name) || (this.rules.isContinuing && apart !== undefined && apart.id !== own.id);
+    const isChosen = this.isChosen(this.keepOwn, name);
+    if (!saved || isSame(own, saved) || (!isEmpty && (isChangedHere || isChosen))) return;
+    const isNews = !this.rules.isContinuing && !this.isAgreed(saved) && apart?.stamp !== saved.stamp;
+    const isDue = this.isChosen(this.takeSaved, name) || (isNews && saved.formerIds !== undefined);
+    if (isDue && !isEmptyRootPassword(saved)) this.take(own, saved);
+    else if (own.id === saved.id || (this.isAgreed(saved) && !isEmpty && !apart)) this.decideContent(own, saved);
+    else if (isEmpty) this.report(name, 'system', 'root has no password on this host, and that does not move');
+    else this.report(name, 'system', 'root has another password on this host than on the management node');
   }
 
-  private decideContent(own: Entry | undefined, saved: SavedEntry): void {
-    const hasLostLine = own?.isPartial && !saved.isPartial;
-    if (!saved.isSystem && (hasLostLine || !this.isAgreed(saved))) this.taken.add(saved.name);
+  /** The management node has never had the account, or has deleted it. A deletion goes by the name, whatever the id is. */
+  private decideUnsaved(name: string, own: Entry | undefined, saved: SavedEntry | undefined): void {
+    if (this.isEdit(name) || (own && isSystemAccount(own, saved)) || (saved && this.isOutdated(saved))) return;
+    // Without `own`, an interrupted merge may have left its line in a shadow file.
+    if (saved?.formerIds && (!own || !this.isAgreed(saved))) this.taken.add(name);
+    else if (own && (saved || this.isHostsOwn(name)))
+      this.report(name, 'own', `${label(name)} exists only on this host`);
   }
 
-  /** This host lacks the account, or has it with another id. */
-  private decideId(own: Entry | undefined, saved: SavedEntry): void {
+  /** Whether this host has had the account since before its first merge. A later one is an edit. */
+  private isHostsOwn(name: string): boolean {
+    return this.memory.apart ? this.apart(name) !== undefined : this.agreed(name) === undefined;
+  }
+
+  private decideMissing(saved: SavedEntry): void {
     const { name } = saved;
-    const isOutdated = !own || (hasHadId(saved, own) && !this.isAgreed(saved));
-    if (isOutdated && !saved.isSystem) {
-      this.taken.add(name);
-    } else if (name === rootPassword) {
-      // After a restore, the saved accounts do not know the passwords that were set since the backup.
-      const reason = 'root has another password on this host than on the management node';
-      if (!this.isAgreed(saved)) this.report(name, 'system', reason);
-    } else {
-      const kind = saved.isSystem && (!own || isSystemAccount(own, saved)) ? 'system' : 'clash';
-      const here = own ? `has ${idText(own)}` : 'is missing';
-      this.report(name, kind, `${label(name)} ${here} on this host, but has ${idText(saved)} on the management node`);
-    }
+    const agreed = this.agreed(name);
+    const isDeletion = this.isDeletedOnActiveNode(saved);
+    if (isDeletion && !this.isDamaged) return;
+    if (agreed?.isDeleted && this.isOutdated(saved)) return;
+    // Release 0.13.0 did not note whether a version was a deletion.
+    const hasShared = this.isAgreed(saved) || (this.memory.apart !== undefined && agreed?.isDeleted === false);
+    if (isDeletion || this.apart(name)?.state === 'lost') this.reportLost(name);
+    else if (saved.isSystem) this.reportId(undefined, saved);
+    else if (hasShared || this.apart(name)?.state === 'had') this.reportLost(name);
+    else this.taken.add(name);
+  }
+
+  /** A line of a shadow file is repaired, unless it was lost on the active node: that may have been meant to keep the user out. */
+  private decideLostLine({ name }: SavedEntry): void {
+    if (this.rules.isContinuing) this.reportLost(name);
+    else this.taken.add(name);
+  }
+
+  private decideContent(own: Entry, saved: SavedEntry): void {
+    if (saved.isSystem || this.isOutdated(saved)) return;
+    if (this.isAgreed(saved)) this.addLocks(own, deliberateLocks(saved));
+    else this.take(own, saved);
+  }
+
+  /** The locks that this host has added meanwhile stay. */
+  private take(own: Entry, saved: SavedEntry): void {
+    const agreed = this.memory.apart && this.agreed(own.name);
+    this.taken.add(own.name);
+    if (this.isChosen(this.takeSaved, own.name)) return;
+    this.addLocks(saved, agreed ? locksBeyond(locksOf(own), agreed.locks) : deliberateLocks(own));
+  }
+
+  private addLocks(entry: Entry, locks: readonly string[]): void {
+    if (locksBeyond(locks, locksOf(entry)).length > 0) this.addedLocks.set(entry.name, locks);
+  }
+
+  /** This host has the account with another id. */
+  private decideId(own: Entry, saved: SavedEntry): void {
+    if (hasHadId(saved, own) && !this.isAgreed(saved) && !saved.isSystem) this.take(own, saved);
+    else if (!this.isOutdated(saved) || saved.isSystem) this.reportId(own, saved);
   }
 
   /** Each account that is held may be in the way of another, so this repeats until nothing changes. */
@@ -188,20 +342,46 @@ export class Merge {
     }
   }
 
+  /** A user that is held still gets each new lock of the active node, on both hosts. */
+  private exchangeLocks(name: string): void {
+    const own = this.own.get(name);
+    const saved = unlessDeleted(this.saved.get(name));
+    if (!own || !saved || own.isSystem || own.isPartial || saved.isSystem || this.isIgnored(name)) return;
+    const apart = this.apart(name);
+    if (apart?.stamp !== saved.stamp) this.addLocks(own, deliberateLocks(saved));
+    if (!this.rules.isContinuing || !apart?.locks) return;
+    const locks = locksBeyond(locksBeyond(locksOf(own), apart.locks), locksOf(saved));
+    if (locks.length > 0) this.locksToSave.set(name, locks);
+  }
+
   private decideMembership(name: string): void {
-    const [role, groupName, userName] = name.split(':');
-    const group = `group:${groupName}`;
-    const user = `user:${userName}`;
+    const [group, user] = accountsOfMembership(name);
     const isDeletedHere = (account: string) =>
       this.taken.has(account) && this.own.has(account) && !this.result(account);
     if (isDeletedHere(group) || (isDeletedHere(user) && !unlessDeleted(this.saved.get(name)))) this.taken.add(name);
-    else if ((role === 'admin' && !this.host.hasGshadow) || !this.canMove(group, user)) this.held.add(name);
-    else if (!this.isEdit(name) && !this.keepsMembership(name, group, user)) this.taken.add(name);
+    else if (name.startsWith('admin:') && !this.host.hasGshadow) this.held.add(name);
+    else if (this.isolated.has(group) || this.isolated.has(user)) this.decideIsolatedMembership(name, group, user);
+    else if (!this.canMove(group, user)) this.held.add(name);
+    else if (this.isChosen(this.takeSaved, name)) this.taken.add(name);
+    else if (this.isEdit(name) || this.isChosen(this.keepOwn, name)) return;
+    else if (!this.keepsMembership(name, group, user)) this.taken.add(name);
+  }
+
+  /** While its user or group is held, only the end of a membership moves. */
+  private decideIsolatedMembership(name: string, group: string, user: string): void {
+    const saved = this.saved.get(name);
+    const apart = this.apart(name);
+    const isHere = (account: string) => !this.isolated.has(account) || this.own.has(account);
+    const canEnd = isHere(group) && isHere(user) && !this.isIgnored(name);
+    const hasEndedHere =
+      !this.own.has(name) && (this.isEdit(name) || (this.rules.isContinuing && apart?.state === 'had'));
+    if (canEnd && saved?.isDeleted && apart?.stamp !== saved.stamp && !this.isEdit(name)) this.taken.add(name);
+    else if (!canEnd || !hasEndedHere) this.held.add(name);
   }
 
   private canMove(group: string, user: string): boolean {
     const accounts = [group, user];
-    if (accounts.some((name) => this.isolated.has(name) || (this.held.has(name) && !this.own.has(name)))) return false;
+    if (accounts.some((name) => this.held.has(name) && !this.own.has(name))) return false;
     return !accounts.every((name) => {
       const own = this.own.get(name);
       return own && isSystemAccount(own, this.saved.get(name));
@@ -213,44 +393,57 @@ export class Merge {
     const isMember = this.own.has(name);
     // Taking it changes nothing but an /etc/gshadow that an interrupted merge has left different from /etc/group.
     if (isSame(this.own.get(name), saved)) return false;
-    for (const account of [group, user]) {
+    // A system group stays if the active node deletes it, but its members do not.
+    for (const account of saved?.isDeleted ? [user] : [group, user]) {
       const isHere = this.own.has(account);
       const isSaved = unlessDeleted(this.saved.get(account)) !== undefined;
       if (!this.taken.has(account) && isHere !== isSaved && isHere === isMember) return true;
     }
     const isAdded = (account: string) => !this.own.has(account) && this.result(account) !== undefined;
-    if (isAdded(group) || isAdded(user)) return false;
-    return saved ? this.isAgreed(saved) : group in this.agreed;
+    if ([group, user].some((account) => isAdded(account) || this.isReplaced(account))) return false;
+    if (!saved) return this.agreed(group) !== undefined;
+    return saved.isDeleted ? this.isOutdated(saved) : this.isAgreed(saved);
   }
 
   private isolate(name: string): void {
     this.taken.delete(name);
+    this.addedLocks.delete(name);
     this.held.add(name);
     this.isolated.add(name);
   }
 
+  private reportId(own: Entry | undefined, saved: SavedEntry): void {
+    const { name } = saved;
+    const kind = saved.isSystem && (!own || isSystemAccount(own, saved)) ? 'system' : 'clash';
+    const here = own ? `has ${idText(own)}` : 'is missing';
+    this.report(name, kind, `${label(name)} ${here} on this host, but has ${idText(saved)} on the management node`);
+  }
+
+  private reportLost(name: string): void {
+    this.lost.add(name);
+    this.report(name, 'lost', `${label(name)} is deleted or damaged on this host, but the management node has it`);
+  }
+
   /** Holds an entry as a conflict, which replaces an earlier one of its name. */
   private report(entry: string, kind: AccountConflict['kind'], reason: string): void {
-    const name = accountOf(entry);
-    const earlier = this.held.has(entry) ? this.conflicts.findIndex((conflict) => conflict.name === name) : -1;
-    if (earlier >= 0) this.conflicts.splice(earlier, 1);
-    this.conflicts.push({ name, reason, kind, files: filesOf(entry, this.own.has(entry)) });
-    if (kind === 'clash') this.isolate(entry);
-    else this.held.add(entry);
+    this.reported.set(entry, {
+      name: accountOf(entry),
+      reason,
+      kind,
+      files: filesOf(entry, kind, this.own.has(entry)),
+    });
+    if (kind === 'system') this.held.add(entry);
+    else this.isolate(entry);
   }
 }
 
-function filesOf(name: string, exists: boolean): string[] {
+function filesOf(name: string, kind: AccountConflict['kind'], exists: boolean): string[] {
   if (name === rootPassword) return ['/etc/shadow'];
   const files = name.startsWith('user:') ? ['/etc/passwd', '/etc/shadow'] : ['/etc/group', '/etc/gshadow'];
   // The shadow files have no ids.
-  return exists ? files.slice(0, 1) : files;
+  return exists && (kind === 'clash' || kind === 'system') ? files.slice(0, 1) : files;
 }
 
 function idText({ name, id }: Entry): string {
   return `${name.startsWith('group:') ? 'GID' : 'UID'} ${id}`;
-}
-
-function label(name: string): string {
-  return name.replace(':', ' ');
 }

@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+
 /**
  * One thing that is merged on its own. Its name is `user:NAME`, `group:NAME`, `member:GROUP:USER`, `admin:GROUP:USER` (a group's
  * administrator in /etc/gshadow) or `password:root`.
@@ -10,6 +12,10 @@ export interface Entry {
   readonly content?: string | undefined;
   /** A user's primary group by name, because a system group's GID may differ between hosts. A number if the group is not local. */
   readonly group?: string | undefined;
+  /** A user's ranges in /etc/subuid and /etc/subgid, as `START:COUNT,.../START:COUNT,...`. Undefined if they are not known. */
+  readonly subIds?: string | undefined;
+  /** Only in a summary, whose content does not show them. */
+  readonly locks?: string | undefined;
   readonly isSystem?: true | undefined;
   /** It has no line in /etc/shadow or /etc/gshadow. */
   readonly isPartial?: true | undefined;
@@ -21,6 +27,10 @@ export interface SavedEntry extends Entry {
   /** The ids that it has had as an ordinary account. */
   readonly formerIds?: readonly string[] | undefined;
   readonly isDeleted?: true | undefined;
+  /** The stamp of its last deletion. A new account of that name keeps it, for a host that has missed the deletion. */
+  readonly deletion?: string | undefined;
+  /** The same for the last deletion that left no home directory on the active node. */
+  readonly homeRemoval?: string | undefined;
 }
 
 /** The management node's accounts. */
@@ -30,12 +40,11 @@ export interface SavedAccounts {
   readonly unsettled: readonly string[];
 }
 
-/** By the name of an entry, the stamp that it had when this host last had it in common with the management node. */
-export type AgreedAccounts = Readonly<Record<string, string>>;
-
 export interface HostAccounts {
   readonly entries: readonly Entry[];
   readonly hasGshadow: boolean;
+  /** The users and groups that the host lacks, although a shadow file or a line that cannot be read names them. Not in a summary. */
+  readonly remnants?: ReadonlySet<string>;
 }
 
 export const rootPassword = 'password:root';
@@ -56,6 +65,25 @@ export function accountOf(name: string): string {
   return isMembership(name) ? `group:${name.split(':')[1]}` : name;
 }
 
+/** The group and the user of a membership. */
+export function accountsOfMembership(name: string): [group: string, user: string] {
+  const [, group, user] = name.split(':');
+  return [`group:${group}`, `user:${user}`];
+}
+
+/** `user ann` for `user:ann`. */
+export function label(name: string): string {
+  return name.replace(':', ' ');
+}
+
+export function digest(text: string): string {
+  return createHash('sha256').update(text).digest('base64url').slice(0, 8);
+}
+
+export function isEmptyRootPassword(entry: Entry | undefined): boolean {
+  return entry?.name === rootPassword && entry.id === digest('');
+}
+
 export function unlessDeleted(saved: SavedEntry | undefined): SavedEntry | undefined {
   return saved?.isDeleted ? undefined : saved;
 }
@@ -70,9 +98,10 @@ export function hasHadId(saved: SavedEntry | undefined, own: Entry): boolean {
   return saved?.formerIds?.some((id) => id === own.id) ?? false;
 }
 
-export function isSame(own: Entry | undefined, saved: SavedEntry | undefined): boolean {
-  if (!own || !saved || saved.isDeleted) return !own && !unlessDeleted(saved);
+export function isSame(own: Entry | undefined, saved: (Entry & Partial<SavedEntry>) | undefined): boolean {
+  if (!own || !saved || saved.isDeleted) return !own && (!saved || saved.isDeleted === true);
   if (own.id !== saved.id) return false;
   if (saved.isSystem) return own.isSystem === true;
+  if (own.subIds !== undefined && saved.subIds !== undefined && own.subIds !== saved.subIds) return false;
   return own.content === saved.content && own.group === saved.group && own.isPartial === saved.isPartial;
 }

@@ -9,10 +9,10 @@ import type { Deadline } from '../../../ocf/deadline';
 import type { AccountFiles } from './file-format';
 
 /**
- * The order of writing. An account exists once it is in /etc/group or /etc/passwd, so each comes after its shadow file, and a user comes
+ * The order of writing. An account exists once it is in /etc/group or /etc/passwd, so each comes after its other files, and a user comes
  * after its groups. After an interruption, the next merge therefore still finds the account missing, and adds all of it.
  */
-const fileNames = ['gshadow', 'group', 'shadow', 'passwd'] as const;
+const fileNames = ['subuid', 'subgid', 'gshadow', 'group', 'shadow', 'passwd'] as const;
 const retryMs = 50;
 
 /** Does what lckpwdf(3) does, and keeps the lock until its input ends. The lock type is the first field of `struct flock`. */
@@ -31,6 +31,8 @@ function readOnce(root: string): AccountFiles {
     shadow: read('shadow') ?? '',
     group: read('group') ?? '',
     gshadow: read('gshadow'),
+    subuid: read('subuid'),
+    subgid: read('subgid'),
     loginDefs: read('login.defs') ?? '',
   };
 }
@@ -131,12 +133,11 @@ export async function writeAccountFiles(
   }
 }
 
-/** These fail if their daemon does not run, and then there is no cache. */
+/**
+ * This fails if nscd does not run, and then there is no cache. SSSD watches the files itself where it serves them, and sss_cache would
+ * expire the users of LDAP too.
+ */
 async function invalidateCaches(deadline: Deadline): Promise<void> {
-  const options = { timeoutMs: 2000, deadline };
-  await Promise.all([
-    isInstalled('nscd') && run('nscd', ['-i', 'passwd'], options),
-    isInstalled('nscd') && run('nscd', ['-i', 'group'], options),
-    isInstalled('sss_cache') && run('sss_cache', ['-U', '-G'], options),
-  ]);
+  if (!isInstalled('nscd')) return;
+  await Promise.all(['passwd', 'group'].map((table) => run('nscd', ['-i', table], { timeoutMs: 2000, deadline })));
 }

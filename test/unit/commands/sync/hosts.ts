@@ -61,6 +61,8 @@ export function syncHosts(t: Test, first: Record<string, string> = {}, second: R
     /** What the search for passive writes has found. */
     written: [] as string[],
     namingHosts: [] as string[],
+    /** By host, the part of its listing that is about what moves. */
+    moving: {} as Record<string, object>,
     /** Changes the bytes that arrive at the other host, or replaces the result of ssh. */
     inTransit: (bytes: Buffer): Buffer | object => bytes,
 
@@ -72,7 +74,10 @@ export function syncHosts(t: Test, first: Record<string, string> = {}, second: R
 
     async plan(host: string, names: string[] = [], fromSaved = false) {
       const [own, other] = host === 'mn1' ? ['mn1', 'mn2'] : ['mn2', 'mn1'];
-      const [theirs, mine] = [list(other), list(own)];
+      const [theirs, mine] = [
+        { ...list(other), ...hosts.moving[other] },
+        { ...list(own), ...hosts.moving[own] },
+      ];
       const plan = fromSaved
         ? await planConflicts(names, { node: host, isActive: true }, 'take')
         : await planSync(names, makePair(mine, theirs, hosts.active), stop);
@@ -132,6 +137,7 @@ export function syncHosts(t: Test, first: Record<string, string> = {}, second: R
   mock('host/programs/run', {
     run: (program, args, options) => {
       if (program === 'ssh') return ssh(args.at(-4), options.input);
+      if (program === 'perl') return realRun(program, args.with(-1, process.env.PRIVATE_ROOT + args.at(-1)), options);
       return hosts.runsDiff ? realRun(program, args.toSpliced(1, 0, '--'), options) : { code: 0, stdout: '' };
     },
     async runOk(program, args, options) {

@@ -385,3 +385,39 @@ test('an account with two ids is reported whichever host is active', async (t) =
     t.match((await pair.compare()).conflicts, [{ name: 'user:eve', reason: 'UID 2002 on mn2' }], `${host} is active`);
   }
 });
+
+test('accounts that the active node has lost are one report, stop their distribution, and wait for a choice', async (t) => {
+  const pair = hostPair(t);
+  pair.ignored = [];
+  pair.used.push({ path: '/etc/passwd', use: 'source' });
+  const whole = `${read('/etc/passwd')}ann:x:1001:0::/home/ann:/bin/sh\nben:x:1002:0::/home/ben:/bin/sh\n`;
+  const cut = read('/etc/passwd');
+  write('/etc/passwd', whole);
+  fs.appendFileSync('/etc/shadow', 'ann:$6$ann:1::::::\nben:$6$ben:1::::::\n');
+  await pair.activate('mn1');
+  const { current } = pair.savedListing().accountVersions;
+  write('/etc/passwd', cut);
+  t.strictSame(await pair.settle('save'), ['/etc/passwd']);
+  t.match(pair.report().unsettled, [{ reason: /lost user:ann and user:ben.*stay open/, uses: ['source'] }]);
+  t.equal(pair.savedListing().accountVersions.current, current);
+  t.strictSame(await pair.choose('take', '/etc/passwd'), []);
+  t.equal(read('/etc/passwd'), whole);
+
+  write('/etc/passwd', cut);
+  await pair.settle('save');
+  t.strictSame(await pair.choose('keep', '/etc/passwd'), []);
+  t.not(pair.savedListing().accountVersions.current, current);
+  t.notMatch(pair.lines.join(), '$6$');
+});
+
+test("the joining host's own account is a conflict for the synclist that distributes the accounts", async (t) => {
+  const pair = hostPair(t);
+  pair.ignored = [];
+  pair.used.push({ path: '/etc/shadow', use: 'source' });
+  pair.on('mn2');
+  fs.appendFileSync('/etc/passwd', 'installer:x:1000:0::/home/installer:/bin/sh\n');
+  fs.appendFileSync('/etc/shadow', 'installer:*:1::::::\n');
+  await pair.activate('mn1');
+  t.match((await pair.compare()).conflicts, [{ name: 'user:installer', kind: 'own', uses: ['source'] }]);
+  t.strictSame(await pair.activate('mn2'), ['user:installer']);
+});

@@ -9,6 +9,26 @@ const warning = (id: string, evidence: RegExp, facts: Partial<CheckFacts>): Defe
   look: () => facts,
 });
 
+/** mn2 has saved its accounts, and the passive mn1 has one more. */
+function withOwnAccount() {
+  const root = { name: 'user:root', id: '0', isSystem: true };
+  const savedFiles = {
+    origin: '',
+    used: [],
+    files: {},
+    unsettled: [],
+    distributed: [],
+    accounts: { entries: [{ ...root, stamp: 'a' }], unsettled: [] },
+  };
+  const accounts = { entries: [root, { name: 'user:installer', id: '1000' }], hasGshadow: true, agreed: {} };
+  const { known } = comparison({
+    isActive: false,
+    movesFiles: true,
+    ownFiles: { files: {}, unreachable: [], accounts },
+  });
+  return { known: { ...known, own: { ...known.own, savedFiles } } };
+}
+
 export const localStateDefects: readonly Defect[] = [
   warning('nodes-reporting', /xcatha-compare\.timer does not run/, {
     comparison: { known: { ...comparison().known, timerRuns: false } },
@@ -33,6 +53,9 @@ export const localStateDefects: readonly Defect[] = [
   }),
   warning('nodes-time', /^mn2 serves NTP to 10\.88\.0\.0\/24, and mn1 does not/, {
     comparison: comparison({ servesTime: { '10.88.0.0/24': false } }),
+  }),
+  warning('nodes-users', /^user:installer conflicts: user installer exists only on mn1/, {
+    comparison: withOwnAccount(),
   }),
   warning('nodes-jobs', /^only mn1 has prune\.timer/, {
     comparison: comparison({

@@ -1,9 +1,10 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, rmSync, utimesSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { Deadline } from '../../../../../lib/ocf/deadline';
+import { homeOwner } from './home-owner';
 import { fileNames, Pair } from './pair';
 
 /** A pair whose host b has a change of each kind to take. */
@@ -11,12 +12,15 @@ async function pairBeforeMove(t) {
   const pair = new Pair(t.testdir());
   const { a, b } = pair;
   for (const host of [a, b]) {
-    for (const [index, name] of ['alice', 'bob', 'dave'].entries()) host.addUser(name, 1001 + index);
+    for (const [index, name] of ['alice', 'dave'].entries()) host.addUser(name, 1001 + 2 * index);
+    host.addUser('bob', homeOwner, 1002);
+    host.addGroup('bob', 1002);
     host.setMember('wheel', 'dave');
   }
-  await pair.settle(a);
-  await pair.learn(b);
   b.deleteUser('dave');
+  await pair.settle(a);
+  // b has merged, but has yet to get dave.
+  await pair.follow(b, { ...pair.saved, entries: pair.saved.entries.filter(({ name }) => !name.endsWith(':dave')) });
   a.deleteUser('bob');
   a.renumberGroup('alice', 2001);
   a.addUser('carol', 1002, 10);
@@ -27,24 +31,31 @@ async function pairBeforeMove(t) {
   return { pair, a, b };
 }
 
-test('after a kill at any step root can log in, and the next merge completes the work', async (t) => {
-  const { pair, a, b } = await pairBeforeMove(t);
-  const before = b.texts();
-  const request = JSON.stringify({ saved: pair.saved, agreed: b.agreed, root: b.root });
-  for (let step = 0; ; step++) {
-    for (const [index, file] of fileNames.entries()) b.write(file, before[index]);
-    const { signal, status } = spawnSync(process.execPath, [join(__dirname, 'killed-merge.js'), request, `${step}`]);
-    t.equal(b.uid('root'), '0');
-    t.match(b.password('root'), /^\$6\$(first|second)$/);
-    const { saved } = await pair.merge(b);
-    t.equal(saved, pair.saved, `step ${step}: nothing counts as an edit`);
-    t.strictSame(b.texts(), a.texts());
-    if (signal) continue;
-    t.strictSame([status, step], [0, 17]);
-    t.strictSame(readdirSync(b.path('')).sort(), ['.pwd.lock', ...fileNames].sort());
-    break;
-  }
-});
+for (const role of ['starting', 'passive']) {
+  test(`after a kill of a ${role} host at any step, root can log in, and the next merge completes the work`, async (t) => {
+    const { pair, a, b } = await pairBeforeMove(t);
+    const { memory } = b;
+    const before = b.texts();
+    const request = JSON.stringify({ role, saved: pair.saved, memory, root: b.root });
+    for (let step = 0; ; step++) {
+      for (const [index, file] of fileNames.entries()) b.write(file, before[index]);
+      b.memory = memory;
+      rmSync(join(b.root, 'home'), { recursive: true, force: true });
+      mkdirSync(join(b.root, 'home/bob'), { recursive: true });
+      const { signal, status } = spawnSync(process.execPath, [join(__dirname, 'killed-merge.js'), request, `${step}`]);
+      t.equal(b.uid('root'), '0');
+      t.match(b.password('root'), /^\$6\$(first|second)$/);
+      t.ok(b.uid('bob') || !existsSync(join(b.root, 'home/bob')), 'no home outlives its user');
+      if (role === 'passive') t.strictSame(await pair.follow(b), []);
+      else t.equal((await pair.merge(b)).saved, pair.saved, `step ${step}: nothing counts as an edit`);
+      t.strictSame(b.texts(), a.texts());
+      if (signal) continue;
+      t.strictSame([status, step], [0, 21]);
+      t.strictSame(readdirSync(b.path('')).sort(), ['.pwd.lock', ...fileNames].sort());
+      break;
+    }
+  });
+}
 
 test('nothing is read while a tool holds a lock file', async (t) => {
   const { pair, a } = await pairBeforeMove(t);

@@ -1,16 +1,18 @@
 import fs, { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Deadline } from '../../../../../lib/ocf/deadline';
+import { prepareToFollow } from '../../../../../lib/resources/host-files/accounts/follow';
+import type { AccountMemory } from '../../../../../lib/resources/host-files/accounts/memory';
 import {
   type AccountsRequest,
-  type AgreedAccounts,
-  forecastAccounts,
-  learnAgreement,
   type SavedAccounts,
   settleAccounts,
+} from '../../../../../lib/resources/host-files/accounts/settle';
+import {
+  forecastAccounts,
   summarizeHost,
   summarizeSaved,
-} from '../../../../../lib/resources/host-files/accounts/settle';
+} from '../../../../../lib/resources/host-files/accounts/summary';
 
 export const fileNames = ['passwd', 'shadow', 'group', 'gshadow'];
 const stored = <T>(value: T): T => JSON.parse(JSON.stringify(value));
@@ -18,7 +20,7 @@ const stored = <T>(value: T): T => JSON.parse(JSON.stringify(value));
 /** The account files of a host in a scratch directory, with edits like those of shadow-utils. */
 export class Host {
   readonly root: string;
-  agreed: AgreedAccounts | undefined;
+  memory: AccountMemory = { agreed: {} };
 
   constructor(directory: string) {
     this.root = mkdtempSync(join(directory, 'host-'));
@@ -75,6 +77,13 @@ export class Host {
     this.set('shadow', user, 1, hash);
   }
 
+  /** As `usermod -L`. */
+  lock(user: string) {
+    if (!this.isLocked(user)) this.setPassword(user, `!${this.password(user)}`);
+  }
+
+  isLocked = (user: string) => this.password(user).startsWith('!');
+
   setMember(group: string, user: string, isMember = true) {
     if (this.members(group).includes(user) === isMember) return;
     const members = isMember ? [...this.members(group), user] : this.members(group).filter((name) => name !== user);
@@ -115,48 +124,92 @@ export class Pair {
   ignored: string[] = [];
   readonly logged: string[] = [];
   readonly kept: string[] = [];
+  /** The entries that the passive host has asked for. */
+  readonly fetched: string[] = [];
 
   constructor(directory: string) {
     this.a = new Host(directory);
     this.b = new Host(directory);
   }
 
+  private access(host: Host) {
+    return {
+      isIgnored: (name) => this.ignored.includes(name),
+      keep: async (path) => void this.kept.push(path),
+      log: (line) => void this.logged.push(line),
+      skipped: [join(host.root, 'nfs')],
+      deadline: Deadline.in(30_000),
+      root: host.root,
+    };
+  }
+
   /** Stores nothing, as if the caller were killed. */
   merge(host: Host, changes: Partial<AccountsRequest> = {}) {
     const isContinuing = this.last === host;
     if (!isContinuing) this.last = undefined;
-    return settleAccounts({
-      saved: this.saved,
-      agreed: host.agreed,
-      isContinuing,
-      keepOwn: [],
-      isIgnored: (name) => this.ignored.includes(name),
-      keep: (path) => this.kept.push(path),
-      log: (line) => this.logged.push(line),
-      deadline: Deadline.in(30_000),
-      root: host.root,
-      ...changes,
-    });
+    return settleAccounts({ saved: this.saved, memory: host.memory, isContinuing, ...this.access(host), ...changes });
   }
 
   /** Returns the conflicts. */
   async settle(host: Host, changes: Partial<AccountsRequest> = {}) {
-    const { saved, agreed, conflicts } = await this.merge(host, changes);
+    const { saved, memory, conflicts } = await this.merge(host, changes);
     this.saved = stored(saved);
-    host.agreed = stored(agreed);
+    host.memory = stored(memory);
     this.last = host;
     return conflicts;
   }
 
-  async learn(host: Host) {
-    host.agreed = stored(await learnAgreement(stored(summarizeSaved(this.saved)), host.agreed, host.root));
+  /** The merge of a passive host, by the summary of `listed`. Returns the accounts that are revoked only there. */
+  async follow(host: Host, listed = this.saved) {
+    const fetch = async (names: readonly string[]) => {
+      this.fetched.push(...names);
+      return stored(this.saved.entries.filter(({ name }) => names.includes(name)));
+    };
+    const request = { ...this.access(host), summary: stored(summarizeSaved(listed)), memory: host.memory, fetch };
+    const { memory, revoked } = await (await prepareToFollow(request))(this.access(host));
+    host.memory = stored(memory);
+    return revoked;
   }
 
   async forecast(host: Host) {
-    const summary = stored(await summarizeHost(host.agreed, host.root));
+    const summary = stored(await summarizeHost(host.memory, host.root));
     return forecastAccounts(stored(summarizeSaved(this.saved)), summary, (name) => this.ignored.includes(name));
   }
 }
+
+/** A pair on which a is active. Both hosts have alice and bob, and b has never merged. */
+export async function newPair(t, prepare = (_host: Host, _isFirst: boolean) => {}) {
+  const pair = new Pair(t.testdir());
+  for (const host of [pair.a, pair.b]) {
+    host.addUser('alice', 1001);
+    host.addUser('bob', 1002);
+    host.setMember('wheel', 'bob');
+    prepare(host, host === pair.a);
+  }
+  await pair.settle(pair.a);
+  return { pair, a: pair.a, b: pair.b };
+}
+
+/** The same after b's first merge. */
+export async function joinedPair(t, prepare?: (host: Host, isFirst: boolean) => void) {
+  const hosts = await newPair(t, prepare);
+  await hosts.pair.follow(hosts.b);
+  return hosts;
+}
+
+/** Saves the edits on a, and moves to b. Returns the conflicts there. */
+export async function move(pair: Pair) {
+  await pair.settle(pair.a);
+  return pair.settle(pair.b);
+}
+
+/** Saves the edits on a, and has b merge them as the passive host. */
+export async function follow(pair: Pair) {
+  await pair.settle(pair.a);
+  return pair.follow(pair.b);
+}
+
+export const kinds = (conflicts) => conflicts.map(({ name, kind }) => `${name} ${kind}`).sort();
 
 /** Runs `work`, in which only the first `count` files can be replaced. */
 export async function interrupted(count: number, work: () => Promise<unknown>): Promise<void> {

@@ -1,27 +1,8 @@
 import { chmodSync, existsSync, rmSync, statSync } from 'node:fs';
 import { deflateSync } from 'node:zlib';
 import { test } from 'tap';
-import { summarizeHost, summarizeSaved } from '../../../../../lib/resources/host-files/accounts/settle';
-import { type Host, Pair } from './pair';
-
-/** A pair on which a is active. Both hosts have alice and bob, and b has never been seen to agree. */
-async function newPair(t, prepare = (_host: Host) => {}) {
-  const pair = new Pair(t.testdir());
-  for (const host of [pair.a, pair.b]) {
-    host.addUser('alice', 1001);
-    host.addUser('bob', 1002);
-    host.setMember('wheel', 'bob');
-    prepare(host);
-  }
-  await pair.settle(pair.a);
-  return { pair, a: pair.a, b: pair.b };
-}
-
-/** Saves the edits on a, and moves to b. Returns the conflicts there. */
-async function move(pair: Pair) {
-  await pair.settle(pair.a);
-  return pair.settle(pair.b);
-}
+import { summarizeHost, summarizeSaved } from '../../../../../lib/resources/host-files/accounts/summary';
+import { joinedPair, move, newPair, Pair } from './pair';
 
 const reasons = (conflicts) => conflicts.map(({ name, kind, reason }) => `${name} ${kind}: ${reason}`);
 
@@ -40,6 +21,7 @@ test('edits on the active node are forecast, move, and leave both hosts with the
     changed: ['user:alice', 'user:root', 'group:wheel', 'group:alice'],
     deleted: ['group:bob', 'user:bob'],
     conflicts: [],
+    locked: [],
     users: new Set(['root', 'alice', 'carol']),
     groups: new Set(['root', 'wheel', 'alice', 'carol']),
   });
@@ -53,9 +35,9 @@ test('edits on the active node are forecast, move, and leave both hosts with the
 test('without a change, nothing is written and the same objects are returned', async (t) => {
   const { pair, a } = await newPair(t);
   for (const isContinuing of [true, false]) {
-    const { saved, agreed } = await pair.merge(a, { isContinuing });
+    const { saved, memory } = await pair.merge(a, { isContinuing });
     t.equal(saved, pair.saved);
-    t.equal(agreed, a.agreed);
+    t.equal(memory, a.memory);
   }
   t.strictSame([pair.kept, pair.logged], [[], []]);
 });
@@ -63,7 +45,7 @@ test('without a change, nothing is written and the same objects are returned', a
 test('an edit on the passive host moves only if the hosts had agreed and the management node has no edit', async (t) => {
   const { pair, a, b } = await newPair(t, (host) => host.addUser('carol', 1003));
   b.setPassword('carol', 'never agreed');
-  await pair.learn(b);
+  await pair.follow(b);
   for (const user of ['alice', 'bob', 'root']) b.setPassword(user, 'passive');
   a.setPassword('bob', 'active');
   t.strictSame(await move(pair), []);
@@ -74,7 +56,7 @@ test('an edit on the passive host moves only if the hosts had agreed and the man
 
 test('a version that a host took without recording it is not mistaken for its own edit', async (t) => {
   const { pair, a, b } = await newPair(t);
-  await pair.learn(b);
+  await pair.follow(b);
   a.setPassword('alice', 'temporary');
   a.setMember('wheel', 'alice');
   await pair.settle(a);
@@ -88,7 +70,7 @@ test('a version that a host took without recording it is not mistaken for its ow
 
 test('changes to different members on each host both survive', async (t) => {
   const { pair, a, b } = await newPair(t, (host) => host.addUser('carol', 1003));
-  await pair.learn(b);
+  await pair.follow(b);
   a.setMember('wheel', 'alice');
   b.setMember('wheel', 'bob', false);
   b.setMember('wheel', 'carol');
@@ -96,53 +78,30 @@ test('changes to different members on each host both survive', async (t) => {
   t.strictSame(b.members('wheel'), ['carol', 'alice']);
 });
 
-test("a host that never agreed gets the management node's members, and keeps its own users with theirs", async (t) => {
+test("a host that never agreed gets the management node's members", async (t) => {
   const { pair, a, b } = await newPair(t);
   b.setMember('wheel', 'alice');
-  b.addUser('own', 1500);
-  b.setMember('wheel', 'own');
-  await pair.learn(b);
   await move(pair);
-  await pair.settle(a);
-  t.strictSame([a.members('wheel'), a.uid('own')], [['bob', 'own'], '1500']);
   t.strictSame(b.texts(), a.texts());
 });
 
-test('an account that is missing on the next host is added with its memberships', async (t) => {
-  const { pair, b } = await newPair(t);
-  await pair.learn(b);
-  b.deleteUser('bob');
-  await move(pair);
-  t.strictSame(b.texts(), pair.a.texts());
-});
-
-test('a deleted account stays deleted although the other host has changed it, but can be created again', async (t) => {
+test('a deleted account stays deleted although the other host has changed it, but the active node can create it again', async (t) => {
   const { pair, a, b } = await newPair(t);
-  await pair.learn(b);
+  await pair.follow(b);
   b.set('passwd', 'bob', 2, 1777);
   b.setMember('alice', 'bob');
   a.deleteUser('bob');
   await move(pair);
   t.strictSame(b.texts(), a.texts());
-  await pair.learn(a);
+  await pair.settle(a);
   a.addUser('bob', 1002);
   await pair.settle(a);
   await pair.settle(b);
   t.strictSame([b.uid('bob'), b.members('wheel')], ['1002', []]);
 });
 
-test("a deletion spares the host's own account of the same name", async (t) => {
-  const { pair, a, b } = await newPair(t);
-  a.addUser('carol', 1003);
-  b.addUser('carol', 1500);
-  await pair.settle(a);
-  a.deleteUser('carol');
-  t.strictSame(await move(pair), []);
-  t.equal(b.uid('carol'), '1500');
-});
-
 test("renamed and renumbered accounts move, and the host's own user follows its group", async (t) => {
-  const { pair, a, b } = await newPair(t);
+  const { pair, a, b } = await joinedPair(t);
   b.addUser('own', 1500, 1001);
   for (const file of ['passwd', 'shadow']) a.set(file, 'bob', 0, 'robert');
   a.setMember('wheel', 'bob', false);
@@ -155,7 +114,7 @@ test("renamed and renumbered accounts move, and the host's own user follows its 
 });
 
 test("taking changes saves nothing, but the host's own user is saved with its group's new name", async (t) => {
-  const { pair, a, b } = await newPair(t, (host) => host.addGroup('staff', 2000));
+  const { pair, a, b } = await joinedPair(t, (host) => host.addGroup('staff', 2000));
   a.addUser('carol', 1003);
   a.deleteUser('bob');
   await pair.settle(a);
@@ -187,7 +146,7 @@ test('a name with two ids changes neither side until the administrator chooses',
 });
 
 test('an id with two names holds both accounts and the users of a clashing group, until one is deleted', async (t) => {
-  const { pair, a, b } = await newPair(t);
+  const { pair, a, b } = await joinedPair(t);
   a.addUser('carol', 1003);
   a.addUser('dave', 1004, 1003);
   a.setMember('wheel', 'dave');
@@ -212,7 +171,7 @@ test('two names that the management node has for one id are no conflict', async 
 });
 
 test("a deleted group stays while it is the primary group of the host's own user", async (t) => {
-  const { pair, a, b } = await newPair(t);
+  const { pair, a, b } = await joinedPair(t);
   b.addUser('own', 1500, 1002);
   a.deleteUser('bob');
   t.strictSame(reasons(await move(pair)), [
@@ -258,7 +217,7 @@ test('an ordinary account clashes with a system account of its name', async (t) 
 test("an account in only one host's range of ordinary ids moves, and so does its deletion", async (t) => {
   const { pair, a, b } = await newPair(t);
   a.write('login.defs', '#UID_MAX 5\r\nUID_MAX\t\t90000\r\n GID_MAX 90000 # raised\r\n');
-  a.addUser('carol', 70_000);
+  a.addUser('carol', 64_000);
   await move(pair);
   t.strictSame(b.texts(), a.texts());
   await pair.settle(b);
@@ -266,30 +225,6 @@ test("an account in only one host's range of ordinary ids moves, and so does its
   a.deleteUser('carol');
   await move(pair);
   t.equal(b.uid('carol'), undefined);
-});
-
-test('an unknown password of root is never replaced', async (t) => {
-  const { pair, a, b } = await newPair(t);
-  await pair.learn(b);
-  a.setPassword('root', 'of a');
-  b.setPassword('root', 'of b');
-  t.match(await move(pair), [{ name: 'user:root', kind: 'system', files: ['/etc/shadow'] }]);
-  t.equal(b.password('root'), 'of b');
-  await pair.settle(b, { keepOwn: ['user:root'] });
-  await pair.settle(a);
-  t.equal(a.password('root'), 'of b');
-});
-
-test('after a restore, root keeps a newer password, and the conflict does not call it unknown', async (t) => {
-  const { pair, a } = await newPair(t);
-  const backup = pair.saved;
-  a.setPassword('root', 'newer');
-  await pair.settle(a);
-  pair.saved = backup;
-  pair.last = undefined;
-  const reason = 'root has another password on this host than on the management node';
-  t.match(await pair.settle(a), [{ name: 'user:root', reason }]);
-  t.equal(a.password('root'), 'newer');
 });
 
 test('an ignored account does not move, and is not taken for deleted when it is no longer ignored', async (t) => {
@@ -342,7 +277,7 @@ test('a file that was cut short anywhere is never saved as a deletion', async (t
 
 test('a takeover repairs a shadow file that has lost lines', async (t) => {
   const { pair, a, b } = await newPair(t);
-  await pair.learn(b);
+  await pair.follow(b);
   b.remove('bob', 'shadow', 'gshadow');
   await move(pair);
   t.strictSame(b.texts(), a.texts());
@@ -368,7 +303,7 @@ test('the summaries of 10,000 users have no hashes, and are small', async (t) =>
     lines((name) => `${name}:!::`),
   );
   await pair.settle(pair.a);
-  for (const summary of [summarizeSaved(pair.saved), await summarizeHost(pair.a.agreed, pair.a.root)]) {
+  for (const summary of [summarizeSaved(pair.saved), await summarizeHost(pair.a.memory, pair.a.root)]) {
     const text = JSON.stringify(summary);
     t.notOk(text.includes('$6$'));
     t.ok(deflateSync(text).length < 400_000, `${deflateSync(text).length} bytes`);
