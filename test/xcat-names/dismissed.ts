@@ -174,8 +174,7 @@ const columns: Reasons = {
     'zvmivp: id ip schedule last_run type_of_run access_user orch_parms prep_parms main_ivp_parms',
   'Not handled yet: it is for nodes that boot by IPv6, whose DHCP server and router advertisements do not all move':
     'mac: duid',
-  'It is the SELinux mode of compute nodes, which does not depend on the active host':
-    'noderes: selinux',
+  'It is the SELinux mode of compute nodes, which does not depend on the active host': 'noderes: selinux',
   'Not handled yet: it can select UFTP, whose listener moves only with --unit; nodes then fall back to HTTP':
     'linuximage: rootimgtransport',
 };
@@ -206,8 +205,7 @@ const siteKeys: Reasons = {
   'It is for AIX or DB2, which xcatha does not support': 'databaseloc db2installloc useNFSv4onAIX useSSHonAIX',
   'Not handled: makedhcp reads this old spelling if dhcpinterfaces is not set, and xcatha does not': 'dhcpinterface',
   'Not handled: xcatd starts vsftpd on the active node, but nothing monitors or stops it': 'vsftp',
-  'It is the SELinux mode of compute nodes, which does not depend on the active host':
-    'selinux',
+  'It is the SELinux mode of compute nodes, which does not depend on the active host': 'selinux',
   'Not handled yet: it can select UFTP, whose listener moves only with --unit; nodes then fall back to HTTP':
     'rootimgtransport',
 };

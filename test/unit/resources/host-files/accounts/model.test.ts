@@ -209,7 +209,5 @@ test('under edits on both hosts, merges and crashes, nobody who was revoked gets
     }
     for (const action of ['follow', 'move', 'follow', 'move']) await model.merge(action, 10);
   });
-  await t.resolves(
-    fc.assert(property, { seed: 1, numRuns: 100, includeErrorInReport: true }),
-  );
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 100, includeErrorInReport: true }));
 });
