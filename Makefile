@@ -216,7 +216,7 @@ test-ci: build/js/.stamp $(LAB_TREES) ## run the container tests that CI runs af
 test-all: $(if $(LAB_XCAT),test-xcat-names) ## run both, and every other container test; resumes at the same commit (as root)
 	ALL=1 $(MAKE) --no-print-directory test
 
-test-kernel: build/js/.stamp trees ## run the tests on nodes with their own kernels: DRBD, NFS, power cuts, SBD, AppArmor; resumes at the same commit (as root; FILES=)
+test-kernel: build/js/.stamp trees ## run the tests on nodes with their own kernels: DRBD, NFS, power cuts, SBD, AppArmor, SELinux; resumes at the same commit (as root; FILES=, LAB_SELINUX=)
 	RESUME=$(if $(LAB_KEEP),,1) node build/js/test/run.js $(if $(FILES),,kernel)
 
 test-versions: ## run the tests with other versions of the programs that xcatha uses; resumes at the same commit (as root, with micromamba; FILES=)

@@ -8,12 +8,13 @@ import { ensureImage } from './lab/image';
 import { projectRoot } from './lab/paths';
 import { ensurePrerequisites } from './lab/prerequisites';
 import { profiles } from './lab/profiles';
+import { selinuxTree } from './lab/trees';
 import { hasRelease, lastRelease } from './packaging/releases';
 import { isRoot, ownAccount, unprivilegedAccount } from './runner/account';
 import { type Result, runFile, secondsSince } from './runner/file';
 import { memoryDirectory } from './runner/memory';
 import { Progress } from './runner/progress';
-import { findFiles, isUnit, otherDistributions, selectFiles, usesGuests } from './suite';
+import { findFiles, isUnit, needsSelinux, otherDistributions, selectFiles, usesGuests } from './suite';
 
 // Runs test files and adds up their results. The last line is `N passed, N failed`.
 // Usage: [ALL=1] [RESUME=1] [JOBS=N] [UNIT_USER=nobody] [FILES='NAME...'] node build/js/test/run.js [NAME...]
@@ -66,9 +67,11 @@ async function main(names: readonly string[]): Promise<number> {
   return sum('failed') === 0 && sum('passed') > 0 ? 0 : 1;
 }
 
-/** What a file of `make test` or `make test-ci` needs and does not have here. Files that the user has asked for fail instead. */
+/** What a file of `make test`, `make test-ci` or `make test-kernel` needs and does not have here. Files that the user has asked for fail instead. */
 function missingFor(file: string, names: readonly string[]): string | undefined {
   if (names.length === 0 && !isRoot && !isUnit(file)) return 'root';
+  const isNamed = names.some((name) => name.startsWith('kernel/'));
+  if (needsSelinux(file) && !isNamed && !selinuxTree()) return 'LAB_SELINUX, see docs/lab.md';
   const needsHistory = names.includes('ci') && file === `cluster/upgrade/from-${lastRelease}`;
   return needsHistory && !hasRelease(lastRelease) ? 'the git history' : undefined;
 }
@@ -78,7 +81,8 @@ async function makeImages(files: readonly string[]): Promise<void> {
   const needsAll = files.some((file) => otherDistributions.includes(file));
   const needed = needsAll ? Object.values(profiles) : [profiles.debian12];
   await Promise.all(needed.map((profile) => ensureImage(profile, { log })));
-  if (files.some(usesGuests)) await ensureGuestImage({ log });
+  if (files.some((file) => usesGuests(file) && !needsSelinux(file))) await ensureGuestImage({ log });
+  if (files.some(needsSelinux) && selinuxTree()) await ensureGuestImage({ log }, selinuxTree());
 }
 
 /** Runs several files at a time, and prints each result as soon as its file has ended. */

@@ -233,6 +233,10 @@ export function usesGuests(file: string): boolean {
   return file.startsWith('kernel/');
 }
 
+export function needsSelinux(file: string): boolean {
+  return file.startsWith('kernel/selinux-');
+}
+
 export function isUnit(file: string): boolean {
   return file.startsWith('unit/');
 }

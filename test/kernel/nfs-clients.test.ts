@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import type { Lab, LabNode } from '../lab';
 import { labFile } from '../lab/paths';
 import { waitUntil } from '../lab/processes';
-import { assertConfined, guestSite, refusalsOfData, setUpPair, slowMonitors } from './support';
+import { assertConfined, guestSite, installNftStandIn, refusalsOfData, setUpPair, slowMonitors } from './support';
 
 // mn1 also exports a /home of its own. mn2 exports nothing of its own, but has an NFSv3 mount, which keeps its lockd running.
 
@@ -68,7 +68,7 @@ async function setUp(t: Test): Promise<Lab> {
   const site = await guestSite(t, 'nfs-clients', { storage: 'disk', others: ['client'], words });
   const { lab } = site;
   const [mn1, mn2, client] = machinesOf(lab);
-  for (const node of lab.nodes) await install(node, 'nft-by-iptables.py', '/usr/local/sbin/nft');
+  for (const node of lab.nodes) await installNftStandIn(node);
   await Promise.all([exportHome(mn1), mountFrom(client, mn2)]);
   await client.run(['sh', '-c', `echo ${lab.vip} ${lab.vipHostname} >>/etc/hosts`]);
   await slowMonitors(await setUpPair(site));

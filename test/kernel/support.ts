@@ -3,16 +3,23 @@ import type { Test } from 'tap';
 import { refusalsIn } from '../campaign/cluster-log';
 import { Site, type SiteChoices } from '../cluster/support/site';
 import { guestDisks, type Lab, type LabNode } from '../lab';
+import { labFile } from '../lab/paths';
 
 // Helpers for the scenarios on guests.
+
+const mkfsOptions = { ext4: ['-E', 'assume_storage_prezeroed=1'], xfs: [] };
 
 export interface GuestChoices extends Omit<SiteChoices, 'kernel' | 'profile'> {
   /**
    * - blank: each node has an empty disk, `guestDisks.data`, for `--drbd`.
-   * - disk: ext4 on `guestDisks.common`, which the cluster mounts as fs-xcat (`--device`).
+   * - disk: a file system on `guestDisks.common`, which the cluster mounts as fs-xcat (`--device`).
    * - nfs: both nodes mount /shared from the guest `storage`, with NFSv4.2.
    */
   readonly storage: 'blank' | 'disk' | 'nfs';
+  /** The file system of that disk, ext4 by default. */
+  readonly fstype?: keyof typeof mkfsOptions;
+  /** A tree with an SELinux policy. The guests then have the profile rhel9, and enforce it. */
+  readonly selinux?: string;
   /** The size of the blank disks. */
   readonly dataDiskMb?: number;
   /** Further guests, such as NFS clients. */
@@ -21,14 +28,16 @@ export interface GuestChoices extends Omit<SiteChoices, 'kernel' | 'profile'> {
 
 /** A pair of guests on which nothing is set up yet. Its lab is taken down when `t` ends, unless LAB_KEEP is set. */
 export async function guestSite(t: Test, name: string, choices: GuestChoices): Promise<Site> {
-  const { storage, dataDiskMb = 512, others = [], words = [], ...rest } = choices;
+  const { storage, fstype = 'ext4', selinux, dataDiskMb = 512, others = [], words = [], ...rest } = choices;
   const keep = Boolean(process.env.LAB_KEEP);
   const site = await Site.fresh(name, (line) => t.comment(line), {
     ...rest,
     keep,
-    words: [...(storage === 'disk' ? ['--device', guestDisks.common, '--fstype', 'ext4'] : []), ...words],
+    ...(selinux && { profile: 'rhel9' }),
+    words: [...(storage === 'disk' ? ['--device', guestDisks.common, '--fstype', fstype] : []), ...words],
     kernel: {
       others: [...(storage === 'nfs' ? ['storage'] : []), ...others],
+      ...(selinux && { selinux }),
       sbd: choices.fencedBy === 'sbd',
       ...(storage === 'blank' && { dataDiskMb }),
     },
@@ -36,7 +45,7 @@ export async function guestSite(t: Test, name: string, choices: GuestChoices): P
   if (!keep) t.teardown(() => site.lab.down());
   if (storage === 'nfs') await mountNfs(site.lab);
   if (storage === 'disk')
-    await site.lab.node('mn1').run(['mkfs.ext4', '-q', '-E', 'assume_storage_prezeroed=1', guestDisks.common]);
+    await site.lab.node('mn1').run([`mkfs.${fstype}`, '-q', ...mkfsOptions[fstype], guestDisks.common]);
   for (const node of site.lab.nodes) await node.run(['mkdir', '-p', site.directory]);
   return site;
 }
@@ -52,6 +61,11 @@ async function mountNfs({ nodes, machines }: Lab): Promise<void> {
       await node.run(['mount', '/shared']);
     }),
   );
+}
+
+/** A guest's kernel has no nftables for IPv4. */
+export function installNftStandIn(node: LabNode): Promise<void> {
+  return node.writeFile('/usr/local/sbin/nft', readFileSync(labFile('nft-by-iptables.py'), 'utf8'), 0o755);
 }
 
 /** Runs the set-up on both nodes and returns the active one. A disk for `--device` is mounted by hand, as the guide says. */

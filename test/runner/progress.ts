@@ -7,6 +7,7 @@ import { outputJsonSync, readJsonSync } from 'fs-extra';
 const settings = [
   'LAB_XCAT',
   'LAB_GUEST_TREE',
+  'LAB_SELINUX',
   'LAB_QEMU',
   'RUNTIME',
   'UNIT_USER',

@@ -129,7 +129,7 @@ export class Site {
     };
     if (kernel) {
       // Containers do in seconds what would take guests minutes.
-      const disksName = `guests-${choices.movedBy === 'setup' ? 'sqlite' : (choices.engine ?? 'sqlite')}`;
+      const disksName = `guests-${profile}-${choices.movedBy === 'setup' ? 'sqlite' : (choices.engine ?? 'sqlite')}`;
       const disks = await sharedDisks(disksName, { ...options, cluster: false }, (lab) =>
         new Site(lab, choices).populate(),
       );
@@ -149,16 +149,16 @@ export class Site {
       await node.writeFile(backupDropIn, `[Unit]\nConditionPathExists=${backupPermit}\n`);
     await this.defineComputeNode(first, 'cn1', 11);
     if (this.engine.name !== 'sqlite' && this.choices.movedBy !== 'setup') await this.moveToServer(first);
-    if (this.engine.name === 'mariadb' && this.choices.kernel) await this.prepareMariadbForGuests(first);
+    if (this.engine.name === 'mariadb' && this.choices.kernel) await this.prepareMariadbForGuests();
+    // The guests boot after this, and xcatd waits for its database.
+    if (this.choices.kernel && this.engine.server) await first.run(['systemctl', 'enable', this.engine.name]);
     return this;
   }
 
-  private async prepareMariadbForGuests(first: LabNode): Promise<void> {
+  private async prepareMariadbForGuests(): Promise<void> {
     // By default InnoDB reserves 8 TiB of addresses, which is more than a guest has.
     const limit = '[mysqld]\nloose-innodb-buffer-pool-size-max = 128M\n';
     for (const node of this.lab.nodes) await node.writeFile('/etc/mysql/mariadb.conf.d/90-guest.cnf', limit);
-    // The guests boot after this, and xcatd waits for its database.
-    await first.run(['systemctl', 'enable', 'mariadb']);
   }
 
   /** Has xCAT's own program move a node's tables to the chosen database server, at the node's own address. */

@@ -1,9 +1,18 @@
 #!/usr/bin/python3 -S
 """Stands in for nft in a guest, whose kernel has no nftables for IPv4.
 
-It translates the tables that hold clients back into iptables chains, and fails on a rule that it does not understand.
+It translates the tables that hold clients back, and the one that redirects ssh, into iptables chains, and fails on a rule that it does not understand.
 """
 import os, re, subprocess, sys, time
+
+if sys.argv[1:] == ['list', 'table', 'inet', 'xcatha_ssh']:
+    listed = subprocess.run(['iptables-legacy', '--wait', '-t', 'mangle', '-S'], stdout=subprocess.PIPE, text=True, check=True)
+    sys.exit(print(listed.stdout.lower()))
+if sys.argv[1:] == ['--file', '-']:
+    rule = r'add rule inet xcatha_ssh prerouting ip daddr (\S+) tcp dport (\d+) fib daddr type local tproxy ip to (\S+):(\d+)'
+    target = '-A PREROUTING -d {} -p tcp --dport {} -m addrtype --dst-type LOCAL -j TPROXY --on-ip {} --on-port {}'
+    rules = [target.format(*re.fullmatch(rule, line).groups()) for line in re.findall(r'add rule .*', sys.stdin.read())]
+    sys.exit(subprocess.run(['iptables-legacy-restore', '--wait'], input='\n'.join(['*mangle', *rules, 'COMMIT\n']), text=True).returncode)
 
 script = sys.argv[1]
 table = re.match(r'add table (?:ip|inet) (\w+)\ndelete table ', script)
