@@ -152,10 +152,14 @@ test("the stop names the other files' units, because systemd ignores PartOf whil
   t.ok(mn1.changes().includes('systemctl stop xcatha-carry.path xcatha-carry@*.path xcatha-carry.service'));
 });
 
-test('after an upgrade, one deep monitor saves the files and starts their units', async (t) => {
+test('after an upgrade, one deep monitor saves the files and replaces their units', async (t) => {
   const { commandsOfMonitor } = await activeNode(t);
   rmSync(`${runStateDirectory()}/watched-files.json`);
-  t.match(await commandsOfMonitor(), [saveCommand, /^systemctl start xcatha-carry\.path xcatha-carry@/]);
+  t.match(await commandsOfMonitor(), [
+    saveCommand,
+    /^systemctl stop xcatha-carry@\*\.path /,
+    /^systemctl start xcatha-carry\.path xcatha-carry@/,
+  ]);
   await saveChanges(t.fail);
   t.strictSame(await commandsOfMonitor(), []);
 });

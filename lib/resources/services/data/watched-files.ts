@@ -86,10 +86,11 @@ export function hasOutdatedWatches(): boolean {
   return isSavingHere() && JSON.stringify(loadState(runRecords.watchedFiles)) !== JSON.stringify(watchedPlaces());
 }
 
-/** Starts the missing units. A running path unit takes its new definition from the reload. @throws Failure as runOk; system errors. */
+/** Replaces the files' units. A running path unit takes its new definition from the reload. @throws Failure as runOk; system errors. */
 export async function updateWatches(deadline: Deadline): Promise<void> {
   if (!hasOutdatedWatches()) return;
   await reloadUnitsIfChanged([mainUnit], deadline);
+  await stopTrigger(otherUnits, deadline);
   await startWatching(deadline);
 }
 
