@@ -31,8 +31,14 @@ export async function labelImage(node: LabNode): Promise<void> {
   await sh(node, [`cd ${imageRoot}`, ...commands].join('\n'));
 }
 
-/** Asserts that a node, and no other, serves at an address, with each daemon in its domain and the image's labels as they were. */
+/** Like assertAnswers, and each daemon must run in its own domain. */
 export async function assertServes(t: Test, site: Site, node: LabNode, address: string = site.lab.vip): Promise<void> {
+  await assertAnswers(t, site, node, address);
+  await assertDomains(t, site, node);
+}
+
+/** Asserts that a node, and no other, serves at an address, and that the image's labels are as they were. */
+export async function assertAnswers(t: Test, site: Site, node: LabNode, address: string): Promise<void> {
   t.strictSame(await holdersOf(site, address), [node.name], `${address} is on ${node.name} alone`);
   const ask = async (...argv: string[]) => {
     const { stdout, stderr } = await site.lab.outside.exec(argv);
@@ -50,7 +56,6 @@ export async function assertServes(t: Test, site: Site, node: LabNode, address: 
 
   const labels = await sh(node, `cd ${imageRoot}; stat --format=%C ${Object.keys(imageTypes).join(' ')}`);
   t.strictSame(labels.match(/\w+_t\b/g), Object.values(imageTypes), "the image's labels are unchanged");
-  await assertDomains(t, site, node);
 }
 
 async function holdersOf({ lab }: Site, address: string): Promise<string[]> {

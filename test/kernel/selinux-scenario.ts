@@ -8,6 +8,7 @@ import { run } from '../lab/host';
 import { waitUntil } from '../lab/processes';
 import { lastRelease, releasePackage } from '../packaging/releases';
 import {
+  assertAnswers,
   assertServes,
   assertWatched,
   enforcedDenials,
@@ -19,7 +20,7 @@ import {
   selinuxFindings,
   sh,
 } from './selinux-probes';
-import { guestSite, installNftStandIn, slowMonitors } from './support';
+import { guestSite, installNftStandIn, slowMonitors, slowTimers } from './support';
 
 // The life of a pair with --device and XFS under the enforcing policy of LAB_SELINUX.
 
@@ -43,6 +44,7 @@ export async function enforcingPair(t: Test, engine: EngineName, withoutXcatha =
   const [first] = site.lab.nodes;
   await onBoth(site, async (node) => {
     await installNftStandIn(node);
+    await slowTimers(node);
     await sh(node, 'systemctl --quiet enable --now ssh');
   });
   await provisionNode(site, first);
@@ -90,7 +92,8 @@ export const upgrade: Step = async (t, { site }) => {
   t.not((await selinuxFindings(active)).length, 0, 'check says that the host is not fit for enforcing');
   for (const node of [active, site.other(active)]) t.comment(await node.run(['xcatha-setup', '--yes'], limit));
   await onBoth(site, (node) => node.run(['setenforce', '1']));
-  await assertServes(t, site, await site.waitActive());
+  // An upgrade restarts nothing, so the TFTP server stays unconfined until the next move.
+  await assertAnswers(t, site, active, site.lab.vip);
 };
 
 const watch: Step = async (t, { site }) => {

@@ -97,6 +97,13 @@ export async function slowMonitors(node: LabNode, isChosen = (_operation: string
   await node.run(['cibadmin', '--replace', '--scope', 'resources', '--xml-pipe'], { input: slowed });
 }
 
+/** Makes the timers that compare the hosts and retry resources rarer too. Call it before the set-up, which starts them. */
+export async function slowTimers(node: LabNode): Promise<void> {
+  const text = '[Timer]\nOnUnitInactiveSec=\nOnActiveSec=10\nOnUnitInactiveSec=140\n';
+  for (const name of ['compare', 'retry'])
+    await node.writeFile(`/etc/systemd/system/xcatha-${name}.timer.d/lab.conf`, text);
+}
+
 /** How often the nodes that are on have refused the data as older. Such a refusal may hide behind a start on the other node. */
 export async function refusalsOfData({ nodes }: Lab): Promise<string[]> {
   const search = ['grep', '--text', 'older-data', '/var/log/pacemaker/pacemaker.log'];
