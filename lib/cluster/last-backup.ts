@@ -89,9 +89,10 @@ export function newestBackupTime(
   last: LastBackup | undefined,
 ): number | undefined {
   const recorded = readPropertySet(cib, propertySets.lastBackup) ?? {};
-  const times = hosts.flatMap((host) => {
+  const times = hosts.map((host) => {
+    if (host === last?.node) return Date.parse(last.created);
     const [set, created = ''] = recorded[keyOfHost(host)]?.split(',') ?? [];
-    return [set === dataSet ? created : '', last?.node === host ? last.created : ''].map(Date.parse);
+    return Date.parse(set === dataSet ? created : '');
   });
   const known = times.filter((time) => !Number.isNaN(time));
   return known.length > 0 ? Math.max(...known) : undefined;

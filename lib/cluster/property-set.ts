@@ -12,7 +12,7 @@ export const propertySets = {
   tuning: 'xcatha-tuning',
   /** Exists if --no-fencing was given. */
   noFencing: 'xcatha-no-fencing',
-  /** The last good backup. A restore needs it, so it stays after `remove --without-storage`, and may then be of another data set. */
+  /** The last good backup, and the time of each host's. For a restore, it stays after `remove --without-storage`, and may be of another data set. */
   lastBackup: 'xcatha-backup',
   /** The timer's last run and the last failure, which may precede any backup. Unlike `lastBackup`, they end with the data set. */
   backupRuns: 'xcatha-backup-runs',
