@@ -132,6 +132,7 @@ export const groupDefects: readonly Defect[] = [
           )
           .replace('</constraints>', '<rsc_order id="g-xcat-after-storage" first="site" then="g-xcat"/>$&'),
     },
+    also: ['group-storage'],
   },
   {
     id: 'group-disk',
