@@ -1,5 +1,5 @@
 import type { Deadline } from '../ocf/deadline';
-import { isInstalled, runOk } from './programs/run';
+import { isInstalled, runForOutput, runOk } from './programs/run';
 
 // needrestart runs after apt, and can restart every service that still uses an old library.
 
@@ -28,7 +28,7 @@ const unitFilter = String.raw`
 export async function autoRestartedUnits(units: readonly string[], deadline: Deadline): Promise<string[]> {
   if (!isInstalled('needrestart') || !isInstalled('apt-config')) return [];
   const options = { deadline, timeoutMs: queryMs };
-  const hook = /needrestart\/apt-pinvoke.*/.exec((await runOk('apt-config', ['dump'], options)).stdout)?.[0];
+  const hook = /needrestart\/apt-pinvoke.*/.exec(await runForOutput('apt-config', ['dump'], options))?.[0];
   if (hook === undefined) return [];
   // From Ubuntu 24.04 on, apt's hook has this option, which changes the default from asking to restarting.
   const defaultMode = hook.includes(' -m u') ? 'a' : 'i';

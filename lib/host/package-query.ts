@@ -1,8 +1,9 @@
+import { statSync } from 'node:fs';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { uptimeSeconds } from './clock';
 import { allProcesses, processStartTime, procText, programName } from './programs/processes';
-import { callerVariable, type RunOptions, runOk } from './programs/run';
+import { callerVariable, type RunOptions, requireOutput, runOk } from './programs/run';
 
 // With Berkeley DB, as on EL8, even a query of rpm takes locks in the database. One that is killed leaves them, and every later rpm or dnf
 // may then wait for ever. On SIGTERM it releases them.
@@ -27,7 +28,10 @@ function isStuckQuery(pid: number): boolean {
   return age > stuckSeconds && procText(`${pid}/environ`).includes(`${callerVariable}=`);
 }
 
-/** Returns the output of a query to dpkg-query or rpm. @throws Failure as runOk. */
+/** Returns the output of a query to dpkg-query or rpm, whose format prints something for each package. @throws Failure as runForOutput. */
 export async function queryPackages(program: string, words: readonly string[], deadline: Deadline): Promise<string> {
-  return (await runOk(program, words, queryOptions(program, deadline))).stdout;
+  const result = await runOk(program, words, queryOptions(program, deadline));
+  // A host may also have the other family's manager, without any package.
+  const ownManager = statSync('/var/lib/dpkg/status', { throwIfNoEntry: false })?.size ? 'dpkg-query' : 'rpm';
+  return (program === ownManager ? requireOutput(result) : result).stdout;
 }

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import type { Deadline } from '../ocf/deadline';
 import { queryPackages } from './package-query';
-import { isInstalled, runOk, runToEnd } from './programs/run';
+import { isInstalled, runForOutput, runToEnd } from './programs/run';
 
 export interface InstalledPackage {
   readonly name: string;
@@ -50,5 +50,5 @@ export async function isNewerThan(
   if (index === undefined || own === undefined) return false;
   const script = '%{lua:print(rpm.vercmp(os.getenv("OWN"), os.getenv("OTHER")))}';
   const env = { OWN: own, OTHER: theirs[index] ?? '0' };
-  return Number((await runOk('rpm', ['--eval', script], { deadline, env })).stdout) > 0;
+  return Number(await runForOutput('rpm', ['--eval', script], { deadline, env })) > 0;
 }

@@ -8,7 +8,7 @@ import { sortedUnique } from './lists';
 import { queryOptions, queryPackages } from './package-query';
 import { isHostFile } from './programs/process-search';
 import { openFiles } from './programs/processes';
-import { isInstalled, run, runOk } from './programs/run';
+import { isInstalled, run, runForOutput } from './programs/run';
 
 // Queries the package managers.
 
@@ -72,7 +72,7 @@ async function rpmListing(names: RegExp, format: string, deadline: Deadline): Pr
   const everyName = ['--query', '--queryformat=%{NAME}\\n', '--all', '--nodigest', '--nosignature'];
   const installed = (await queryPackages('rpm', everyName, deadline)).split('\n').filter((name) => names.test(name));
   if (installed.length === 0) return '';
-  return queryPackages('rpm', ['--query', `--queryformat=${format}`, ...installed], deadline);
+  return queryPackages('rpm', ['--query', `--queryformat=%{NAME}\\n${format}`, ...installed], deadline);
 }
 
 /** The links of the installed rpm packages whose names match. @throws Failure as runOk. */
@@ -195,7 +195,7 @@ export async function packagedDigests(
 /** Those of these package name prefixes that apt's unattended-upgrades does not exclude; none where it is off. @throws Failure as runOk. */
 export async function autoUpgradedPackages(prefixes: readonly string[], deadline: Deadline): Promise<string[]> {
   if (!isInstalled('unattended-upgrade')) return [];
-  const { stdout } = await runOk('apt-config', ['dump'], { deadline, timeoutMs: 10_000 });
+  const stdout = await runForOutput('apt-config', ['dump'], { deadline, timeoutMs: 10_000 });
   const valuesOf = (key: string) =>
     [...stdout.matchAll(new RegExp(`^${key} "(.+)";$`, 'gim'))].map(([, value = '']) => value);
   const [enabled = '1'] = valuesOf('APT::Periodic::Enable');

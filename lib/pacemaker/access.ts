@@ -1,5 +1,12 @@
 import { readLocalFile } from '../host/files/local-file';
-import { type CommandResult, failureText, notInstalledFailure, type RunOptions, run } from '../host/programs/run';
+import {
+  type CommandResult,
+  failureText,
+  notInstalledFailure,
+  type RunOptions,
+  requireOutput,
+  run,
+} from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { type Cib, parseCib } from './cib';
@@ -56,7 +63,7 @@ export async function queryCib(access: ClusterAccess = {}): Promise<Cib> {
 
 /** This node's name in the cluster, which need not be its host name. @throws Failure `missing-program` (5), `cluster-refused`. */
 export async function thisNode(access: ClusterAccess = {}): Promise<string> {
-  return (await runToolOk('crm_node', ['--name'], access, { timeoutMs: 15_000 })).stdout.trim();
+  return requireOutput(await runToolOk('crm_node', ['--name'], access, { timeoutMs: 15_000 })).stdout.trim();
 }
 
 /** CRM_EX_DISCONNECT: the daemon that a tool has asked does not accept connections. */
@@ -67,7 +74,7 @@ export async function thisNodeIfUp(): Promise<string | undefined> {
   const result = await runTool('crm_node', ['--name'], {}, { timeoutMs: 15_000 });
   if (result.code === notConnected) return undefined;
   if (result.code !== 0) throw toolFailure('crm_node', result);
-  return result.stdout.trim();
+  return requireOutput(result).stdout.trim();
 }
 
 /** The exit code of crm_resource on a timeout. */

@@ -1,4 +1,4 @@
-import { run, runOk, runToEnd } from '../host/programs/run';
+import { requireOutput, run, runOk, runToEnd } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 
 // Transient node attributes: what the nodes tell each other without the shared directory. Pacemaker erases them when it stops on that
@@ -105,10 +105,10 @@ async function change({ name, isPrivate }: Attribute, action: string, target: Ta
   await runOk('attrd_updater', args, { deadline, timeoutMs: longestMs });
 }
 
-/** The values of all nodes, except `noValue`. @throws Failure as runToEnd. */
+/** The values of all nodes, except `noValue`. attrd_updater fails if there are none. @throws Failure as runToEnd and requireOutput. */
 export async function readAttribute({ name }: Attribute, deadline: Deadline): Promise<Map<string, string>> {
   const args = ['--name', name, '--query', '--all'];
-  const { stdout } = await runToEnd('attrd_updater', args, { deadline, timeoutMs: longestMs });
+  const { stdout } = requireOutput(await runToEnd('attrd_updater', args, { deadline, timeoutMs: longestMs }));
   const pairs = [...stdout.matchAll(/ host="([^"]*)" value="([^"]+)"/g)];
   return new Map(pairs.flatMap(([, node = '', value = '']) => (value === noValue ? [] : [[node, value] as const])));
 }

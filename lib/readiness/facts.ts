@@ -9,7 +9,7 @@ import { apacheConfiguration } from '../host/programs/apache';
 import { type LocalUnit, localUnits } from '../host/programs/local-units';
 import type { LoadedModules } from '../host/programs/perl';
 import { procText, programName } from '../host/programs/processes';
-import { type CommandResult, failureCause, failureText, isInstalled, run } from '../host/programs/run';
+import { type CommandResult, failureCause, failureText, isInstalled, requireOutput, run } from '../host/programs/run';
 import { unitDefinition } from '../host/programs/unit-definition';
 import { escapeRegExp } from '../host/regexp';
 import { type Fact, fact, NotApplicable, once, type Results } from '../inspection/fact';
@@ -132,7 +132,7 @@ async function programFaults({ services }: Requirements, deadline: Deadline) {
     .filter(isExecutable)
     .filter(isRootControlled);
   // ldd names each file only if it gets more than one.
-  const { stdout } = await ask('ldd', ['/bin/true', ...daemons], deadline);
+  const { stdout } = requireOutput(await ask('ldd', ['/bin/true', ...daemons], deadline));
   return wanted.flatMap(({ service, program }) => {
     if (!isExecutable(program))
       return [{ service, fault: `${program} is ${existsSync(program) ? 'not executable' : 'missing'}` }];

@@ -16,7 +16,8 @@ const commandLimitMs = 15_000;
 /**
  * Runs an xCAT command with a timeout: it has none of its own, and hangs if xcatd or the database does (docs/xcat.md, section 2). Every
  * command reads root's certificate from the shared directory, and would block forever on hung storage. So the storage is tested first, and
- * a command that gets stuck later is recorded as the child that waits for it. @throws Failure `storage-*`.
+ * a command that gets stuck later is recorded as the child that waits for it. @throws Failure `storage-*`; `xcat-table` if tabdump succeeds
+ * and prints nothing.
  */
 export async function runXcat(command: string, args: readonly string[], options: RunOptions): Promise<CommandResult> {
   const directory = dataSetInUse()?.directory;
@@ -26,6 +27,8 @@ export async function runXcat(command: string, args: readonly string[], options:
   const env = { ...clientEnvironment(), ...options.env };
   const result = await run(command, args, { timeoutMs: commandLimitMs, ...options, env });
   if (directory !== undefined && result.survivor !== undefined) rememberStuckChild(directory, result.survivor);
+  // Even an empty table has its header.
+  if (command === 'tabdump' && isSilent(result)) throw new Failure('xcat-table', `${result.command} printed nothing`);
   return result;
 }
 
@@ -118,8 +121,6 @@ export async function readTable(table: string, deadline: Deadline): Promise<Row[
   const failure = answer.code === 0 ? undefined : requestFailure(answer);
   const isDenied = failure && /Permission denied for request/.test(answer.stdout + answer.stderr);
   if (isDenied || failure?.id === 'xcatd-certificates') throw failure;
-  // Even an empty table has its header.
-  if (isSilent(answer)) throw new Failure('xcat-table', `cannot read table ${table}: tabdump printed nothing`);
   return rowsIn(answer, table);
 }
 
@@ -262,7 +263,7 @@ export function isPerlTrue(value = ''): boolean {
 
 /**
  * The nodes defined in xCAT; empty if it does not answer. This reads the table, because `nodels` into a pipe may print only some of them
- * and still exit 0 (seen with 200 nodes on a busy xCAT 2.19). @throws Failure `storage-*`.
+ * and still exit 0 (seen with 200 nodes on a busy xCAT 2.19). @throws Failure as runXcat.
  */
 export async function definedNodes(deadline: Deadline): Promise<string[]> {
   const answer = await runXcat('tabdump', ['nodelist'], { deadline });
@@ -283,7 +284,6 @@ function nodesIn(nodelist: string): string[] {
 /** The rows of nodelist whose status is not `booted`, which are few even on a large site. @throws Failure `xcat-table`, `storage-*`. */
 export async function unbootedNodes(deadline: Deadline): Promise<Row[]> {
   const answer = await runXcat('tabdump', ['-w', 'status!=booted', 'nodelist'], { deadline });
-  // Even an empty result has its header.
   if (answer.code === 0 && !/^#node,/m.test(answer.stdout)) throw new Failure('xcat-table', 'tabdump printed no table');
   return rowsIn(answer, 'nodelist');
 }

@@ -25,7 +25,7 @@ const base: readonly Package[] = [
   {
     checkedIn: 'acl 2.2.53',
     programs: {
-      getfacl: '--absolute-names --no-effective --numeric --physical --skip-base',
+      getfacl: '--absolute-names --no-effective --numeric --physical',
       setfacl: '--remove-all --set-file',
     },
   },
@@ -49,7 +49,7 @@ const base: readonly Package[] = [
       du: '-B1 -s --exclude --inodes',
       env: launcher(''),
       install: '-D --directory --mode',
-      ls: '-1 -A -t',
+      ls: '-1 -a -t',
       mkdir: '-m -p --mode --parents',
       mv: '--no-target-directory',
       readlink: '-f',
@@ -268,7 +268,7 @@ const services: readonly Package[] = [
     programs: {
       'mariadb mysql': `-P -e -h --batch --binary-mode --connect-timeout --database --default-character-set --defaults-file --force
       --max-allowed-packet --protocol --raw --skip-column-names --skip-force --skip-reconnect --skip-ssl --skip-ssl-verify-server-cert --unbuffered`,
-      'mariadb-dump mysqldump': `--default-character-set --add-drop-database --add-drop-table --databases --events --hex-blob --ignore-table
+      'mariadb-dump mysqldump': `--default-character-set --add-drop-database --add-drop-table --comments --databases --events --hex-blob --ignore-table
       --no-create-db --no-create-info --no-data --no-tablespaces --protocol --routines --single-transaction --skip-databases
       --skip-events --skip-routines --skip-ssl-verify-server-cert --skip-triggers --triggers`,
       'mariadbd mysqld': '--datadir --help --skip-log-bin --verbose --version',

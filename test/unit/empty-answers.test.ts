@@ -4,13 +4,19 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { agent as vipAgent } from '../../agents/xcat-vip';
+import { verifyCopy } from '../../lib/changes/transfer/rsync';
 import { configuredResources } from '../../lib/features/drbd/installation';
+import { readAcls } from '../../lib/host/files/acl';
 import { findPaths } from '../../lib/host/files/find';
+import { resolveHosts } from '../../lib/host/names/resolver';
 import { nicAddresses } from '../../lib/host/network/addresses';
 import { kernelNicName } from '../../lib/host/network/interfaces';
 import { findDuplicateHost } from '../../lib/host/network/neighbours';
+import { setPortRoutes } from '../../lib/host/network/port-routes';
 import { readRoutes } from '../../lib/host/network/routes';
 import { listeningSockets } from '../../lib/host/network/sockets';
+import { readClientRecords } from '../../lib/host/nfs/client-records';
+import { packageVersions } from '../../lib/host/package-versions';
 import { localUnits } from '../../lib/host/programs/local-units';
 import { loadUnitGraph } from '../../lib/host/programs/unit-graph';
 import { isEnabledAtBoot } from '../../lib/host/programs/units';
@@ -19,14 +25,21 @@ import { signaturesOn } from '../../lib/host/storage/block-device';
 import { devicesAt } from '../../lib/host/storage/device-use';
 import { drbdStates } from '../../lib/host/storage/drbd';
 import { readFileSystemIdentity } from '../../lib/host/storage/file-system-identity';
+import { sharedStorage } from '../../lib/host/storage/storage';
 import { Deadline } from '../../lib/ocf/deadline';
+import { thisNode } from '../../lib/pacemaker/access';
+import { nodeAttributes, readAttribute } from '../../lib/pacemaker/node-attributes';
+import { dumpMariadbDatabase } from '../../lib/resources/database/mariadb/dumps';
 import { mariadbProvisioner } from '../../lib/resources/database/mariadb/provision';
 import { postgresqlConfiguration } from '../../lib/resources/database/postgresql/dumps';
 import { postgresqlProvisioner } from '../../lib/resources/database/postgresql/provision';
 import { readTables } from '../../lib/resources/database/sqlite-migration';
+import { findLines } from '../../lib/resources/database/tables/dump-file';
 import { dnsCorrections } from '../../lib/resources/services/dns/addresses';
 import { customApacheFiles } from '../../lib/resources/services/web-configuration';
-import { readTable } from '../../lib/xcat/client';
+import { definedNodesWithoutXcatd, readTable, readTableIfReachable } from '../../lib/xcat/client';
+import { readNodeRecords } from '../../lib/xcat/records/node-record';
+import { findBootFiles } from '../../lib/xcat/references/boot-files';
 import { type MachineOptions, machine, type Program } from './agents/machine';
 
 // Rule 25 of the design, for a program that succeeds and prints nothing.
@@ -113,6 +126,70 @@ const queries: Readonly<Record<string, Query>> = {
     none: '#priority,name',
     result: [],
   },
+  'a table without xcatd': {
+    program: 'tabdump',
+    ask: () => readTableIfReachable('policy', soon()),
+    none: '#priority,name',
+    result: [],
+  },
+  "xCAT's nodes": { program: 'tabdump', ask: () => definedNodesWithoutXcatd(soon()), none: '#node,groups', result: [] },
+  'the differences of a copy': {
+    program: 'rsync',
+    ask: () => verifyCopy('/install', [], { progress: () => undefined, stop: never }),
+    none: '\nNumber of files: 3 (reg: 2, dir: 1)\nNumber of created files: 0\n',
+    result: undefined,
+  },
+  'the ACLs of files': {
+    program: 'getfacl',
+    files: { '/usr/bin/getfacl': '' },
+    ask: async () => (await readAcls(['/etc/motd'], soon())).size,
+    none: ['/dev/null', '/etc/motd'].map((path) => `# file: ${path}\nuser::rw-\ngroup::r--\nother::r--\n\n`).join(''),
+    result: 0,
+  },
+  'the clients of the NFS server': {
+    program: 'perl',
+    files: { '/usr/sbin/nfsdcltrack': '', '/var/lib/nfs/nfsdcltrack/main.sqlite': '' },
+    ask: () => readClientRecords(soon()),
+    none: 'end\n',
+    result: [],
+  },
+  'a node attribute': {
+    program: 'attrd_updater',
+    ask: async () => (await readAttribute(nodeAttributes.ready, soon())).size,
+    none: { code: 105, stderr: 'Could not query value of xcatha-ready: attribute does not exist' },
+    result: 0,
+  },
+  "this node's name": { program: 'crm_node', ask: () => thisNode(), none: 'mn1', result: 'mn1' },
+  "a host's addresses": { program: 'getent', ask: () => resolveHosts(['mn2'], soon()), none: { code: 2 }, result: [] },
+  'the rpm packages': {
+    program: 'rpm',
+    files: { '/usr/bin/rpm': '' },
+    ask: () => packageVersions(/^xCAT/, soon()),
+    none: 'bash 0:5.1.8-9 1700000000',
+    result: [],
+  },
+  'the deb packages, on a host that also has rpm,': {
+    program: 'dpkg-query',
+    files: { '/usr/bin/dpkg-query': '', '/usr/bin/rpm': '', '/var/lib/dpkg/status': 'Package: bash' },
+    programs: { rpm: () => '' },
+    ask: () => packageVersions(/^xcat/, soon()),
+    none: 'bash 5.2 bash installed',
+    result: [],
+  },
+  'the node records': { program: 'ls', ask: () => readNodeRecords('/shared', soon()), none: '.\n..\n', result: [] },
+  'the status of a shared file': {
+    program: 'stat',
+    ask: async () => (await sharedStorage('/shared', soon()).run(['/usr/bin/stat', '/shared/gone'])).code,
+    none: { code: 1 },
+    result: 1,
+  },
+  'lines of a dump': { program: 'grep', ask: () => findLines('/dump', '^COPY', never), none: { code: 1 }, result: [] },
+  'the boot files that name a host': {
+    program: 'xargs',
+    ask: () => findBootFiles(['/tftpboot'], new Map([['10.0.0.1', '10.0.0.100']]), soon()),
+    none: { code: 123 },
+    result: [],
+  },
   'the rows to migrate from SQLite': {
     program: 'sqlite3',
     files: { '/etc/xcat/policy.sqlite': '' },
@@ -164,6 +241,37 @@ test("the query for Apache's files fails if Apache prints nothing, but not if it
   await t.rejects(customApacheFiles(soon()), silence);
   reply = 'Included configuration files:';
   t.strictSame(await customApacheFiles(soon()), []);
+});
+
+test('if cat prints nothing, a shared file is empty only if test says so', async (t) => {
+  machine(t, { files: { '/shared/owner.json': '{}', '/shared/empty': '' }, programs: { cat: () => '' } });
+  const storage = sharedStorage('/shared', soon());
+  await t.rejects(storage.read('/shared/owner.json'), silence);
+  t.equal(await storage.read('/shared/empty'), '');
+});
+
+test('a dump fails if it has no text', async (t) => {
+  let text = '';
+  const dump: Program = () => void writeFileSync(`/etc/${text.length}.sql`, text);
+  machine(t, { files: { '/usr/bin/mariadb-dump': '' }, programs: { 'mariadb-dump': dump } });
+  const write = () => dumpMariadbDatabase('/etc', { file: `${text.length}.sql`, database: 'xcatdb' }, [], never);
+  await t.rejects(write(), silence);
+  text = '-- Dump completed';
+  await t.resolves(write());
+});
+
+test('a difference that rsync lists before its statistics fails the verification', async (t) => {
+  machine(t, { programs: { rsync: () => '>f.st...... Number of files: 1\n\nNumber of files: 3\n' } });
+  await t.rejects(verifyCopy('/install', [], { progress: () => undefined, stop: never }), /differs \(>f.st/);
+});
+
+test("the rule for ssh's routes is deleted if ip prints nothing, but not if it lists no such rule", async (t) => {
+  let rules = '';
+  const batches: string[] = [];
+  const ip: Program = (args, input) => (args.includes('-batch') ? void batches.push(input) : rules);
+  machine(t, { programs: { ip } });
+  for (rules of ['', '[]']) await setPortRoutes({ port: 22, table: 10_922 }, 4, [], soon());
+  t.match(batches, [/^rule delete /]);
 });
 
 test('if wipefs prints nothing, a disk is blank only if blkid says so', async (t) => {

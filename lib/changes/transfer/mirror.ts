@@ -1,3 +1,4 @@
+import { requireOutput } from '../../host/programs/run';
 import { type TreeSize, treeSize } from '../../host/storage/directory';
 import { type FileTree, runInTree } from '../../host/storage/local-tree';
 import { Deadline } from '../../ocf/deadline';
@@ -38,7 +39,7 @@ export async function mirrorSize(mirror: MirrorJob, tree: FileTree): Promise<Tre
   const result = await runInTree(tree, 'rsync', ['--dry-run', '--stats', ...inPlaceArguments(mirror)], {
     timeoutMs: copyMs,
   });
-  requireCopied(result, false);
+  requireCopied(requireOutput(result), false);
   const figure = (pattern: RegExp) => Number(pattern.exec(result.stdout.replaceAll(',', ''))?.[1] ?? 0);
   const inodes =
     figure(/files transferred: (\d+)/) + figure(/created files: (\d+)/) - figure(/created files: .*reg: (\d+)/);

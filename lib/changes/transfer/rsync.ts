@@ -1,5 +1,5 @@
 import { parentDirs } from '../../host/files/paths';
-import { type CommandResult, failureText, type RunOptions, requireSuccess, run } from '../../host/programs/run';
+import { type CommandResult, failureText, type RunOptions, requireSuccess, run, silenceFailure } from '../../host/programs/run';
 import { holdsLabels } from '../../host/selinux/file-systems';
 import { bytesText } from '../../host/storage/directory';
 import { lacksAclSupport, type Mount, mountOf, readMounts } from '../../host/storage/mounts';
@@ -93,12 +93,16 @@ export function treeArguments({ from, to }: CopyJob): string[] {
 
 /** Runs rsync, and returns its report of the first change, or an empty string if it made none. */
 export async function firstChange(args: readonly string[], { stop }: CopyIo): Promise<string> {
-  let first = '';
+  let beginning = '';
   const onOutput = (piece: string) => {
-    first ||= piece.trim().split('\n')[0] ?? '';
+    if (!/\S.*\n/.test(beginning)) beginning += piece;
   };
-  requireCopied(await runCopy(['--itemize-changes', ...args], { timeoutMs: copyMs, stop, onOutput }), true);
-  return first;
+  // The statistics follow the changes, so that even a run without any prints something.
+  const result = await runCopy(['--itemize-changes', '--stats', ...args], { timeoutMs: copyMs, stop, onOutput });
+  requireCopied(result, true);
+  const [first = ''] = beginning.trim().split('\n');
+  if (first === '') throw silenceFailure(result);
+  return first.startsWith('Number of files:') ? '' : first;
 }
 
 export async function verifyCopy(from: string, args: readonly string[], io: CopyIo): Promise<void> {

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { failureText, isInstalled, isSilent, run, silenceFailure } from '../../host/programs/run';
+import { failureText, isInstalled, requireOutput, run } from '../../host/programs/run';
 import { fenceHandlers, noUsageCountEnv } from '../../host/storage/drbd-configuration';
 import { drbdPackages } from '../../inspection/rules/drbd-packages';
 import { filesystemAgentPackage } from '../../inspection/rules/mounts';
@@ -44,7 +44,7 @@ export async function configuredResources(): Promise<ConfiguredResource[]> {
   const dump = await run('drbdadm', ['--dry-run', 'dump'], { env: noUsageCountEnv });
   if (/no resources defined/.test(dump.stderr)) return [];
   if (dump.code !== 0) throw new Error(`DRBD's configuration has an error: ${failureText(dump)}`);
-  if (isSilent(dump)) throw silenceFailure(dump);
+  requireOutput(dump);
   const resources: ConfiguredResource[] = [];
   for (const text of dump.stdout.split(/^(?=# resource )/m)) {
     const [, name, placement] = /^# resource "?(.+?)"? on \S+: (.*)/.exec(text) ?? [];
@@ -73,7 +73,7 @@ async function localDisks(resource: string, volumes: readonly number[]): Promise
   const disks = new Set<string>();
   for (const volume of volumes.length > 0 ? volumes.map((number) => `${resource}/${number}`) : [resource]) {
     for (const command of ['sh-ll-dev', 'sh-md-dev']) {
-      const result = await run('drbdadm', [command, volume]);
+      const result = requireOutput(await run('drbdadm', [command, volume]));
       if (result.code !== 0 && result.code !== notConfigured) throw new Error(failureText(result));
       if (result.stdout.startsWith('/')) disks.add(result.stdout);
     }

@@ -1,23 +1,28 @@
 import type { Deadline } from '../../ocf/deadline';
-import { failureText, isInstalled, run, runOk } from '../programs/run';
+import { failureText, isInstalled, run, runOk, silenceFailure } from '../programs/run';
 import { decodeOctalEscapes } from './paths';
 
 /** The lines of an access control list, such as `user:1000:r--`. */
 export type AclEntries = readonly string[];
 
 const pathsPerCall = 500;
+/** Those of the owner, the group and all others. */
+const entriesOfMode = 3;
 
 /** The ACLs of those paths that have more than their mode, with numeric ids. A host without getfacl has none. @throws Error. */
 export async function readAcls(paths: readonly string[], deadline: Deadline): Promise<Map<string, AclEntries>> {
   const acls = new Map<string, AclEntries>();
-  const options = ['--skip-base', '--absolute-names', '--physical', '--numeric', '--no-effective'];
+  const options = ['--absolute-names', '--physical', '--numeric', '--no-effective'];
   for (let first = 0; first < paths.length && isInstalled('getfacl'); first += pathsPerCall) {
-    // It fails for a file that has gone meanwhile, and goes on.
-    const result = await run('getfacl', [...options, '--', ...paths.slice(first, first + pathsPerCall)], { deadline });
+    // It fails for a file that has gone meanwhile, and goes on. It skips links, so only /dev/null is sure to be listed.
+    const operands = ['/dev/null', ...paths.slice(first, first + pathsPerCall)];
+    const result = await run('getfacl', [...options, '--', ...operands], { deadline });
     if (result.code === undefined) throw new Error(failureText(result));
-    for (const block of result.stdout.split('\n\n')) {
+    if (result.stdout === '') throw silenceFailure(result);
+    for (const block of result.stdout.split('\n\n').slice(1)) {
       const name = /^# file: (.*)/.exec(block)?.[1];
-      if (name !== undefined) acls.set(unquoted(name), block.match(/^\w.*/gm) ?? []);
+      const entries = block.match(/^\w.*/gm) ?? [];
+      if (name !== undefined && entries.length > entriesOfMode) acls.set(unquoted(name), entries);
     }
   }
   return acls;

@@ -1,7 +1,7 @@
 import { constants, lstatSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { tryCall } from '../../ocf/failure';
-import { isSilent, runToEnd, silenceFailure } from '../programs/run';
+import { requireOutput, runToEnd } from '../programs/run';
 import { linkTarget, parentDirs } from './paths';
 
 // The SELinux labels of what atomic-file.ts writes. An entry is labelled while it still has its temporary name, so that no kill leaves a
@@ -69,7 +69,7 @@ async function policyLabel(
 /** Returns no labels on a host that lacks the program or the file contexts. */
 async function askPolicy(paths: readonly string[], type: FileType): Promise<(string | undefined)[]> {
   const result = await runToEnd('matchpathcon', ['-N', '-n', '-m', type, '--', ...paths.map(withRealDirectory)]);
-  if (isSilent(result)) throw silenceFailure(result);
+  requireOutput(result);
   return result.code === 0 ? result.stdout.split('\n').map((line) => (line === '<<none>>' ? undefined : line)) : [];
 }
 
@@ -77,7 +77,7 @@ async function askPolicy(paths: readonly string[], type: FileType): Promise<(str
 async function labelInPlaceOfLink(path: string, type: FileType): Promise<string | undefined> {
   const query = ['-b', 'file', '-r', '-k', withRealDirectory(path), '-t', String(fileTypes[type])];
   const result = await runToEnd('selabel_lookup', query);
-  if (isSilent(result)) throw silenceFailure(result);
+  requireOutput(result);
   return /^Default context: (\S+)$/m.exec(result.stdout)?.[1];
 }
 

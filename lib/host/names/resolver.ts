@@ -4,7 +4,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { putInPlace, replaceWithLink, writeDurably } from '../files/atomic-file';
 import { readTextFile, textLines } from '../files/text-file';
-import { runToEnd } from '../programs/run';
+import { requireOutput, runToEnd } from '../programs/run';
 import { linesInBlock, prependBlock, readLatin1 } from './text-block';
 
 /** A program that writes resolv.conf, recognised by the target of the link or by the comment at the top of the file. */
@@ -85,7 +85,9 @@ export async function resolveHosts(hosts: readonly string[], deadline: Deadline)
   if (hosts.length === 0) return [];
   // The lookup runs into this timeout if the name servers do not answer.
   const answer = await runToEnd('getent', ['ahostsv4', ...hosts], { deadline, timeoutMs: 10_000 });
-  const addresses = answer.stdout.split('\n').map((line) => line.split(' ', 1)[0] ?? '');
+  const addresses = requireOutput(answer)
+    .stdout.split('\n')
+    .map((line) => line.split(' ', 1)[0] ?? '');
   // Debian's installer gives a host's own name to the loopback device.
   return [...new Set(addresses)].filter((address) => address !== '' && !address.startsWith('127.'));
 }

@@ -1,5 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
-import { run, runOk } from '../programs/run';
+import { run, runForOutput } from '../programs/run';
 import { shellWord } from '../programs/shell-word';
 import type { NicAddress } from './addresses';
 import { coversNetwork, ipFamily, prefixLength, sameNetwork } from './ip-address';
@@ -28,8 +28,7 @@ export async function askFirewalld<P extends Port>(
   ports: readonly P[],
   deadline: Deadline,
 ): Promise<FirewalldVerdict<P>> {
-  const ask = async (option: string) =>
-    (await runOk('firewall-cmd', [option], { deadline, timeoutMs: firewallCmdLimitMs })).stdout;
+  const ask = (option: string) => runForOutput('firewall-cmd', [option], { deadline, timeoutMs: firewallCmdLimitMs });
   const zones = (await ask('--list-all-zones')).split(/^(?=\S)/m);
   const nameOf = (zone: string) => zone.split(/\s/, 1)[0] ?? '';
   const bound = zones.find((zone) => listed(zone, 'interfaces').includes(network.nic));

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
 import { errnoName, tryCall } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
-import { isSilent, runToEnd, silenceFailure } from '../programs/run';
+import { requireOutput, runToEnd } from '../programs/run';
 import type { IpFamily } from './ip-address';
 
 const interfaces = '/sys/class/net';
@@ -31,7 +31,7 @@ export async function kernelNicName(text: string, deadline: Deadline): Promise<s
   const { nic, label } = splitAlias(text);
   if (existsSync(directoryOf(nic))) return text;
   const answer = await runToEnd('ip', ['-j', 'link', 'show', 'dev', nic], { deadline, timeoutMs: 5000 });
-  if (isSilent(answer)) throw silenceFailure(answer);
+  requireOutput(answer);
   const [link] = answer.code === 0 ? (JSON.parse(answer.stdout) as { ifname?: string }[]) : [];
   return [link?.ifname ?? nic, ...(label === undefined ? [] : [label])].join(':');
 }

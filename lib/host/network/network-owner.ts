@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { readLocalFile } from '../files/local-file';
-import { runOk } from '../programs/run';
+import { runForOutput } from '../programs/run';
 import { unitProcesses } from '../programs/unit-processes';
 import { networkdLink } from './networkd';
 
@@ -39,7 +39,7 @@ export async function networkOwner(nic: string, deadline: Deadline): Promise<Net
 async function activeConnection(nic: string, deadline: Deadline): Promise<string | undefined> {
   if (unitProcesses('NetworkManager').length === 0) return undefined;
   const query = ['--terse', '--fields', 'DEVICE,STATE,CON-UUID', 'device', 'status'];
-  const { stdout } = await runOk('nmcli', query, { deadline, timeoutMs: 5000 });
+  const stdout = await runForOutput('nmcli', query, { deadline, timeoutMs: 5000 });
   const devices = stdout.split('\n').map((line) => line.split(':'));
   return devices.find(([device, state]) => device === nic && state === 'connected')?.[2];
 }

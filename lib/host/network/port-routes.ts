@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
-import { runOk, runToEnd } from '../programs/run';
+import { isSilent, runOk, runToEnd } from '../programs/run';
 import type { IpFamily } from './ip-address';
 import { destinationNetwork } from './routes';
 
@@ -40,7 +40,8 @@ export async function setPortRoutes(
     runToEnd('ip', ['-json', `-${family}`, 'rule'], options),
   ]);
   const present = (tryCall((): PrintedRoute[] => JSON.parse(routes.stdout)) ?? []).map((one) => routeOf(one, family));
-  const hasRule = new RegExp(`\\b${table}\\b`).test(rules.stdout);
+  // Without an answer, the rule is added or deleted in any case.
+  const hasRule = isSilent(rules) ? wanted.length === 0 : new RegExp(`\\b${table}\\b`).test(rules.stdout);
   const rule = `priority ${rulePriority} iif lo ipproto 6 dport ${port} table ${table} ${protocol}`;
   const missing = wanted.filter((route) => !present.map(routeText).includes(routeText(route)));
   const obsolete = present.filter(({ to }) => !wanted.some((route) => route.to === to));

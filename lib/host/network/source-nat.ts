@@ -1,7 +1,7 @@
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
-import { isInstalled, runOk, runToEnd } from '../programs/run';
+import { isInstalled, runForOutput, runToEnd } from '../programs/run';
 import { ipAsHex, isIPv4, type Network, prefixLength } from './ip-address';
 
 // Whether this host masquerades for an IPv4 network. Container engines and libvirt have such rules too, but only for their own networks, or
@@ -27,7 +27,7 @@ const ruleListingLimitMs = 15_000;
 /** Asks nft and iptables. The legacy iptables is asked only if its table exists, because asking would create it. @throws Failure as runOk. */
 export async function sourceNatRules(deadline: Deadline): Promise<NatRule[]> {
   const options = { deadline, timeoutMs: ruleListingLimitMs };
-  const ofNft = isInstalled('nft') ? (await runOk('nft', ['--json', 'list', 'ruleset'], options)).stdout : '';
+  const ofNft = isInstalled('nft') ? await runForOutput('nft', ['--json', 'list', 'ruleset'], options) : '';
   const hasLegacy = readLocalFile('/proc/net/ip_tables_names')?.split('\n').includes('nat');
   const legacy = isInstalled('iptables-legacy-save') ? 'iptables-legacy-save' : 'iptables-save';
   // EL8 has it only under the plain name.

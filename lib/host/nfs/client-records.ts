@@ -4,7 +4,7 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
 import { listDir, readLocalFile } from '../files/local-file';
 import { linkTarget } from '../files/paths';
-import { isInstalled, runOk } from '../programs/run';
+import { isInstalled, runForOutput, runOk } from '../programs/run';
 import { hasUnitFile } from '../programs/unit-files';
 import { startUnit } from '../programs/units';
 import { nfsSetting } from './settings';
@@ -36,7 +36,8 @@ const reading = String.raw`${opening}
       print join(':', map { unpack 'H*', $_ } grep { length } @$row{'id', 'princhash'}), "\n";
     }
   }
-  $db->rollback;`;
+  $db->rollback;
+  print "end\n";`;
 
 const writing = `${opening}
   if ($mode eq 'replace') { $db->do("DELETE FROM $_") for @tables }
@@ -67,8 +68,9 @@ export async function readClientRecords(deadline: Deadline): Promise<ClientRecor
   const tracker = clientTrackingProgram();
   const file = clientRecordsFile();
   if (tracker === undefined || !existsSync(file)) return [];
-  const { stdout } = await runOk('perl', ['-e', reading, tracker, file], { deadline, timeoutMs: recordAccessLimitMs });
-  const records = stdout.split('\n').filter((record) => record !== '' && record !== placeholderClient);
+  const limits = { deadline, timeoutMs: recordAccessLimitMs };
+  const lines = (await runForOutput('perl', ['-e', reading, tracker, file], limits)).split('\n');
+  const records = lines.filter((line) => !['', 'end', placeholderClient].includes(line));
   const ids = new Set(records.map((record) => record.split(':')[0]));
   return [...records, ...unrecordedClients().filter((id) => !ids.has(id))];
 }

@@ -6,7 +6,7 @@ import { ifValid, tryParseJson } from '../files/json';
 import { listDir, readLocalFile } from '../files/local-file';
 import { runFiles } from '../run-state';
 import { stallTimeoutMs } from '../stall';
-import { run, runOk } from './run';
+import { isSilent, run, runOk } from './run';
 import { dropInNames } from './unit-definition';
 import { hasUnitFile, unitName } from './unit-files';
 
@@ -158,7 +158,7 @@ async function needReload(units: readonly string[], deadline: Deadline): Promise
   if (units.length === 0) return false;
   const args = ['show', '--property=NeedDaemonReload', ...units.map(unitName)];
   const answer = await run('systemctl', args, { deadline, timeoutMs: 10_000 });
-  return answer.code !== 0 || answer.stdout.includes('=yes');
+  return answer.code !== 0 || isSilent(answer) || answer.stdout.includes('=yes');
 }
 
 function dropInDirectory(unit: string): string {

@@ -290,9 +290,13 @@ export async function runForOutput(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<string> {
-  const result = await runOk(program, args, options);
+  return requireOutput(await runOk(program, args, options)).stdout;
+}
+
+/** The same for a query that may also fail, as grep does without a match. @throws Failure if it has succeeded and printed nothing. */
+export function requireOutput(result: CommandResult): CommandResult {
   if (isSilent(result)) throw silenceFailure(result);
-  return result.stdout;
+  return result;
 }
 
 /** Whether a command has succeeded without printing anything. */

@@ -5,7 +5,7 @@ import { listDir, listPaths } from '../files/local-file';
 import { clearStall, runningStartOrStop, stallTimeoutMs } from '../stall';
 import { areWaitingForIoOrCpu, hasStorageStalled } from '../storage/stuck-child';
 import { hasEnded, topLevelPids } from './processes';
-import { type CommandResult, failureCause, isSilent, run, runOk, runToEnd, silenceFailure } from './run';
+import { type CommandResult, failureCause, requireOutput, run, runOk, runToEnd } from './run';
 import { logSignal } from './signals';
 import { installedUnit, type Trigger, unitName } from './unit-files';
 import { unitError } from './unit-log';
@@ -296,6 +296,6 @@ export async function enableAtBoot(units: readonly string[], deadline: Deadline)
 /** Whether a unit (or the System V script behind it) starts at boot. @throws Failure as runToEnd, also if systemctl succeeds and prints nothing. */
 export async function isEnabledAtBoot(unit: string, deadline: Deadline): Promise<boolean> {
   const answer = await runToEnd('systemctl', ['is-enabled', unitName(unit)], { deadline, timeoutMs: 10_000 });
-  if (isSilent(answer)) throw silenceFailure(answer);
+  requireOutput(answer);
   return answer.code === 0 && /^(enabled|enabled-runtime)/m.test(answer.stdout);
 }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { type CommandResult, failureText, run, runOk } from '../programs/run';
+import { type CommandResult, failureText, run, runForOutput } from '../programs/run';
 import { isSingleNodeFileSystem, localOnlyFs, type Mount, mountAt, mountOf, readMounts } from './mounts';
 import { pseudoMountSubpaths } from './submounts';
 
@@ -68,8 +68,8 @@ export interface FreeSpace {
 /** Returns the free space of the file system that holds a path. @throws Failure as runOk. */
 export async function freeSpace(path: string, deadline: Deadline): Promise<FreeSpace> {
   const args = ['-B1', '--output=avail,itotal,iavail', path];
-  const answer = await runOk('df', args, { deadline, timeoutMs: fileSystemQueryLimitMs });
-  const [bytes = 0, allInodes = 0, inodes = 0] = (answer.stdout.split('\n')[1] ?? '').trim().split(/\s+/).map(Number);
+  const answer = await runForOutput('df', args, { deadline, timeoutMs: fileSystemQueryLimitMs });
+  const [bytes = 0, allInodes = 0, inodes = 0] = (answer.split('\n')[1] ?? '').trim().split(/\s+/).map(Number);
   return { bytes, inodes: allInodes > 0 ? inodes : undefined };
 }
 

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import type { Deadline } from '../../ocf/deadline';
 import { readLocalFile } from '../files/local-file';
-import { isInstalled, runOk } from '../programs/run';
+import { isInstalled, runForOutput } from '../programs/run';
 import { moduleVersion } from './drbd';
 
 // How a DRBD resource is configured on this node.
@@ -54,7 +54,7 @@ export async function drbdConfiguration(
 ): Promise<DrbdConfiguration> {
   // Only with --dry-run does the dump include what the resource inherits from the common section.
   const args = ['--dry-run', ...(configFile === undefined ? [] : ['--config-file', configFile]), 'dump', resource];
-  const { stdout } = await runOk('drbdadm', args, { deadline, timeoutMs: 15_000, env: noUsageCountEnv });
+  const stdout = await runForOutput('drbdadm', args, { deadline, timeoutMs: 15_000, env: noUsageCountEnv });
   const options = parseDrbdOptions(stdout);
   const programs = ['fence-peer', 'unfence-peer', 'after-resync-target']
     .flatMap((handler) => options[handler] ?? [])

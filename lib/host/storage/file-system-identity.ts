@@ -2,16 +2,7 @@ import { join } from 'node:path';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { findProcesses } from '../programs/process-search';
-import {
-  type CommandResult,
-  failureCause,
-  failureText,
-  isInstalled,
-  isSilent,
-  run,
-  runOk,
-  silenceFailure,
-} from '../programs/run';
+import { type CommandResult, failureCause, failureText, isInstalled, requireOutput, run, runOk } from '../programs/run';
 import { runWithTempDirectory } from '../run-state';
 import { type BlockDevice, blkidFoundNothing } from './block-device';
 import { directReadCommand } from './direct-read';
@@ -38,7 +29,7 @@ export async function readFileSystemIdentity({ real }: BlockDevice, deadline: De
     if (copied.code !== 0) throw new Failure('command-failed', failureCause(copied));
     const found = await run('blkid', ['-p', '-o', 'udev', copy], { deadline });
     if (found.code !== 0 && found.code !== blkidFoundNothing) throw new Error(failureText(found));
-    if (isSilent(found)) throw silenceFailure(found);
+    requireOutput(found);
     const value = (name: string) => new RegExp(`^ID_FS_${name}=(.+)$`, 'm').exec(found.stdout)?.[1];
     return { type: value('TYPE'), uuid: value('UUID_ENC'), label: value('LABEL_ENC') };
   });

@@ -65,7 +65,7 @@ export async function namespaceMounts(route: NsRoute): Promise<readonly Mount[]>
   const seen = (thread && tryCall(() => readLocalFile(`/proc/${thread}/mountinfo`))) || '';
   if (seen !== '' && procLink(`${thread}/root`) === '/') return parseMounts(seen);
   const { code, stdout } = await run(...nsenterCommand(route, ['perl', '-e', printAllMounts]));
-  return parseMounts(code === 0 ? stdout : seen);
+  return parseMounts(code === 0 && stdout !== '' ? stdout : seen);
 }
 
 /**

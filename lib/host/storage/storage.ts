@@ -22,6 +22,9 @@ import {
 
 type PathKind = 'directory' | 'file' | 'other' | 'absent';
 
+/** The tools that print something whenever they succeed. */
+const neverSilent = /\/(stat|realpath)$/;
+
 /** How long a monitor or a command waits for one small read or write on the shared directory, in ms. */
 export const storageTimeoutMs = 5000;
 
@@ -40,7 +43,7 @@ export function recordWriteLimitMs(): number {
  * A start or a stop waits for an answer until the storage has stood still for `stall_timeout`, and a command for `limitMs`; then they throw
  * Failure `storage-hung`. A monitor throws `storage-waits` after `limitMs`. The Failure is `storage-delayed` if a responsive NFSv4 server
  * delays the request, and `timeout` if the storage is not to blame. All operations but `run` throw `storage-full` if there is no space, and
- * `storage-error` for any other system error.
+ * `storage-error` for any other system error. All throw `storage-error` if a tool's output is lost.
  *
  * Monitors' requests use small system tools. On NFSv4, files are opened with O_DIRECT: from version 4.1 this node then gets no delegation,
  * which would delay the next node after a crash.
@@ -60,7 +63,18 @@ export class SharedStorage {
     const result = await this.child({ command, subject: path, mayOutlive: true });
     if (isAbsence(result.stderr)) return null;
     this.requireSuccess(result);
+    if (result.stdout === '') await this.requireEmpty(path);
     return result.stdout;
+  }
+
+  /** The names in a directory; null when there is none. */
+  async list(path: string): Promise<string[] | null> {
+    // With -a, even an empty directory has two entries.
+    const result = await this.child({ command: ['/bin/ls', '-1', '-a', '--', `${path}/`], subject: path });
+    if (isAbsence(result.stderr)) return null;
+    this.requireSuccess(result);
+    if (result.stdout === '') throw this.failure(`ls printed nothing for ${path}`);
+    return result.stdout.split('\n').filter((name) => !['', '.', '..'].includes(name));
   }
 
   /** What each path is; links are followed. */
@@ -103,8 +117,12 @@ export class SharedStorage {
    * Runs a program that uses the directory. It must not wait for anything else, such as a name service, or the storage is blamed. So give
    * stat a format without names, and chown ids with a plus sign, which it does not look up.
    */
-  run(words: readonly string[]): Promise<ChildResult> {
-    return this.child({ command: words, subject: this.directory });
+  async run(words: readonly string[]): Promise<ChildResult> {
+    const result = await this.child({ command: words, subject: this.directory });
+    const [program = ''] = words;
+    if (result.code === 0 && result.stdout === '' && neverSilent.test(program))
+      throw this.failure(`${program} printed nothing`);
+    return result;
   }
 
   /** Has this program perform a request (storage-child.ts). It starts more slowly than a system tool. */
@@ -126,6 +144,12 @@ export class SharedStorage {
   private child(job: Job): Promise<ChildResult> {
     const mayOutlive = job.mayOutlive === true && runningAction() !== undefined;
     return boundedChild(this.directory, { ...job, mayOutlive }, this.deadline, this.limitMs);
+  }
+
+  /** test answers with its exit code, so it does not depend on the way by which output arrives. */
+  private async requireEmpty(path: string): Promise<void> {
+    const { code } = await this.child({ command: ['/usr/bin/test', '-s', path], subject: path, mayOutlive: true });
+    if (code !== 1) throw this.failure(`the read of ${path} printed nothing, but the file is not empty`);
   }
 
   private requireSuccess({ code, stderr }: ChildResult): void {

@@ -1,6 +1,6 @@
 import { isBelow } from '../../host/files/paths';
 import { findNetworkOf } from '../../host/network/ip-address';
-import { failureCause, run } from '../../host/programs/run';
+import { failureCause, requireOutput, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { isBootScript } from '../../xcat/boot-scripts';
 import { type Addressing, isManagementNode } from '../../xcat/references/addressing';
@@ -55,6 +55,7 @@ async function filesByServer(directories: readonly string[], deadline: Deadline)
   const result = await run('grep', [...flags, '-e', serverPattern, '--', ...directories], options);
   if (result.code === undefined)
     throw new Error(`cannot search the boot files: ${failureCause({ ...result, stdout: '' })}`);
+  requireOutput(result);
   return files;
 }
 

@@ -1,4 +1,4 @@
-import { failureCause, run, runOk } from '../../host/programs/run';
+import { failureCause, requireOutput, run, runOk } from '../../host/programs/run';
 import { openDump } from './dump-files';
 import { isOlderVersion } from './server-kind';
 
@@ -70,7 +70,7 @@ export async function postgresqlDumpProblem(
 
 async function search(files: readonly string[], pattern: string, ...flags: string[]): Promise<string[]> {
   const args = ['--text', '--no-filename', '--only-matching', '--perl-regexp', ...flags, '-e', pattern, '--', ...files];
-  const result = await run('grep', args, { timeoutMs: searchMs });
+  const result = requireOutput(await run('grep', args, { timeoutMs: searchMs }));
   if (result.code !== 0 && result.code !== 1) throw new Error(`cannot read the dump: ${failureCause(result)}`);
   return result.stdout.split('\n').filter(Boolean);
 }

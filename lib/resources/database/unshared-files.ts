@@ -123,13 +123,17 @@ export async function linksBelow(
   const root = directory ?? '';
   const symbolic = ['-type', 'l', '-printf', '%p\\0%l\\0'];
   const innodb = ['-name', '*.isl', '-printf', '%p\\0', '-exec', 'cat', '{}', ';', '-printf', '\\0'];
-  const words = ['/usr/bin/find', ...trees.map((tree) => `${root}${tree}/`), ...symbolic, '-o', ...innodb];
+  // This entry comes first, so that an answer without links differs from no answer.
+  const marker = ['-path', '/dev/null', '-printf', '%p\\0\\0'];
+  const tops = ['/dev/null', ...trees.map((tree) => `${root}${tree}/`)];
+  const words = ['/usr/bin/find', ...tops, ...marker, '-o', ...symbolic, '-o', ...innodb];
   const place = directory ?? trees.join(', ');
   const { stdout, stderr } = await sharedStorage(place, deadline, walkLimitMs).run(words);
   // A running server deletes files, and one that never ran may have no directory.
   const error = errorLine(stderr.replace(/^.*: No such file or directory$/gm, ''));
   if (error) throw new Failure('storage-error', `${place}: ${error}`);
-  return [...stdout.matchAll(/([^\0]+)\0([^\0]*)\0/g)].map(([, path = '', target = '']) => ({
+  if (stdout === '') throw new Failure('storage-error', `${place}: find printed nothing`);
+  return [...stdout.matchAll(/([^\0]+)\0([^\0]*)\0/g)].slice(1).map(([, path = '', target = '']) => ({
     path: path.slice(root.length),
     target: target.trimEnd(),
   }));

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { isBelow } from '../../host/files/paths';
 import { modifiedOrUnownedFiles } from '../../host/packages';
-import { failureText, isInstalled, isSilent, run, silenceFailure } from '../../host/programs/run';
+import { failureText, isInstalled, requireOutput, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { unitsOf } from './catalogue';
 import { unitProgram } from './packages';
@@ -22,7 +22,7 @@ export async function customApacheFiles(deadline: Deadline): Promise<string[]> {
   const result = await run(program, ['-t', '-D', 'DUMP_INCLUDES'], { deadline, timeoutMs: 15_000 });
   // Apache lists its includes even if it then rejects a directive.
   if (result.code !== 0 && (result.timedOut || result.stdout === '')) throw new Error(failureText(result));
-  if (isSilent(result)) throw silenceFailure(result);
+  requireOutput(result);
   const included = [...result.stdout.matchAll(/^ +\((?:\*|\d+)\) (\/.*)$/gm)].map(([, path = '']) => path);
   const paths = [...new Set(included)].filter(
     (path) => !writtenByXcat.test(basename(path)) && !isBelow(path, generated),

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join, normalize } from 'node:path';
 import { leadsIntoAny } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
-import { failureCause, run } from '../../host/programs/run';
+import { failureCause, requireOutput, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { type ServedDirectories, servedDirectories } from '../directories';
 import { loaderDirectories } from '../loaders';
@@ -74,6 +74,7 @@ async function bootTargets(directories: ServedDirectories, deadline: Deadline): 
   const result = await run('grep', args, { deadline, timeoutMs: deadline.remaining(), onOutput });
   if (result.code === undefined || result.stderr !== '')
     throw new Error(`cannot search the boot files: ${failureCause({ ...result, stdout: '' })}`);
+  requireOutput(result);
   return [...targets.values()];
 }
 

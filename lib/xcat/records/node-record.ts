@@ -21,8 +21,8 @@ export function nodeRecordFile(directory: string, node: string): JsonRecord<Node
 /** The records of all nodes that have ever joined, including those since removed from the cluster. @throws Failure `storage-*`. */
 export async function readNodeRecords(directory: string, deadline: Deadline): Promise<readonly NodeRecord[]> {
   const place = join(recordsDirectory(directory), 'nodes');
-  const listing = await sharedStorage(directory, deadline).run(['/bin/ls', '-1', '--', place]);
-  const names = listing.stdout.split('\n').flatMap((file) => /^([^.].*)\.json$/.exec(file)?.[1] ?? []);
+  const files = (await sharedStorage(directory, deadline).list(place)) ?? [];
+  const names = files.flatMap((file) => /^([^.].*)\.json$/.exec(file)?.[1] ?? []);
   const records: NodeRecord[] = [];
   for (const name of names) {
     const record = await nodeRecordFile(directory, name).read(deadline);

@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { putInPlace, replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { failureText, run } from '../../host/programs/run';
+import { failureText, requireOutput, run } from '../../host/programs/run';
 import { readMounts } from '../../host/storage/mounts';
 import type { Deadline } from '../../ocf/deadline';
 import { findBootScripts } from '../boot-scripts';
@@ -91,6 +91,7 @@ export async function findBootFiles(
   const errors = result.stderr.split('\n').filter((line) => !/^$|^grep: .*No such file or directory$/.test(line));
   if (result.code === undefined || errors.length > 0)
     throw new Error(`cannot search the boot files: ${failureText({ ...result, command: 'grep', stdout: '' })}`);
+  requireOutput(result);
   // Skip the boot file of a cluster host, under all its hard links, if the only match is that host's own address.
   return linkGroups([...pathsToChange].sort()).flatMap((names) => {
     const text = names.some((name) => isOfHost(name, exchange)) ? read(names) : undefined;

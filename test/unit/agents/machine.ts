@@ -67,7 +67,7 @@ const defaultFiles = {
 
 /** Commands that are not recorded as changes: they are read-only, or their file operations are recorded instead. */
 const unrecordedCommands = [
-  /^(cat|stat|dd|rm|xcatha internal (storage|read-config|host-files)|ip -j|timeout \S+ \S+ arping|systemctl (is-|show)|journalctl)/,
+  /^(cat|stat|test -s|dd|rm|xcatha internal (storage|read-config|host-files)|ip -j|timeout \S+ \S+ arping|systemctl (is-|show)|journalctl)/,
   /^(lsxcatd|lsdef|tabdump|conserver -S|mariadbd --(version|help)|mariadb .* SELECT )/,
 ];
 
@@ -277,6 +277,7 @@ export const storageTools: Readonly<Record<string, Program>> = {
   cat: ([, path = '']) => forEach([path], () => fs.readFileSync(path, 'utf8')),
   stat: ([, , , ...paths]) =>
     forEach(paths, (path) => `${fs.statSync(path).isDirectory() ? 'directory' : 'regular file'}:${path}\n`),
+  test: ([, path = '']) => ({ code: fs.statSync(path, { throwIfNoEntry: false })?.size ? 0 : 1 }),
   dd: ([to = ''], input) =>
     forEach([to.slice('of='.length)], (path) => {
       fs.writeFileSync(path, input);

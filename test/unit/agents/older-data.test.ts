@@ -55,7 +55,7 @@ function host(t: Test, attributes?: Record<string, string>) {
       .map(([node, text]) => `name="xcatha-generation" host="${node}" value="${text}"\n`)
       .join('');
   };
-  const ls: Program = ([, , directory]) => (existsSync(directory) ? readdirSync(directory).join('\n') : '');
+  const ls: Program = ([, , , directory]) => ['.', ...(existsSync(directory) ? readdirSync(directory) : [])].join('\n');
   const node = machine(t, { files, programs: { attrd_updater, ls } });
   if (attributes) node.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
   const run = (action, depth: 0 | 10 = 0, more = {}) =>

@@ -36,6 +36,8 @@ export class Systemd {
     const units = names.map((name) => name.replace(/\.service$/, ''));
     if (args.includes('--property=FragmentPath'))
       return `FragmentPath=${units[0] in this.units ? `/lib/systemd/system/${names[0]}` : ''}`;
+    if (args.includes('--property=Environment')) return 'Environment=';
+    if (args.includes('--property=NeedDaemonReload')) return 'NeedDaemonReload=no';
     if (verb === 'is-enabled') return existsSync(this.bootLink(units[0])) ? 'enabled' : { code: 1, stdout: 'disabled' };
     if (verb === 'enable') for (const unit of units) outputFileSync(this.bootLink(unit), '');
     if (verb === 'disable') for (const unit of units) removeSync(this.bootLink(unit));

@@ -43,7 +43,7 @@ function node(t: Test, installed: string[], data: Record<string, Data>, top = ''
           .join('\n'),
       stat: (args) =>
         args.includes('--format=%u %g')
-          ? ''
+          ? '0 0\n'
           : operands(args)
               .map((path) => `${statSync(path).mtimeMs / 1000} ${path}\n`)
               .join(''),

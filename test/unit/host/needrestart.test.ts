@@ -20,8 +20,8 @@ function host(t: Test, aptConfiguration: string, settings = '') {
   const { autoRestartedUnits } = t.mockRequire('../../../lib/host/needrestart', {
     '../../../lib/host/programs/run': {
       isInstalled: () => true,
-      runOk: async (program, args, options) =>
-        program === 'apt-config' ? { stdout: aptConfiguration } : programs.runOk(program, args.map(relocated), options),
+      runForOutput: async () => aptConfiguration,
+      runOk: (program, args, options) => programs.runOk(program, args.map(relocated), options),
     },
   });
   return { restarted: () => autoRestartedUnits(units, Deadline.in(120_000)), relocated };

@@ -53,7 +53,7 @@ test('a query of rpm must not be killed, unlike one of dpkg', async (t) => {
 });
 
 test('rpm is not asked while an earlier query hangs, but an installation is no obstacle', async (t) => {
-  const { systemd } = machine(t, { files: { '/usr/bin/rpm': '' }, programs: { rpm: () => '' } });
+  const { systemd } = machine(t, { files: { '/usr/bin/rpm': '' }, programs: { rpm: () => 'bash\n' } });
   systemd.begin('rpm', 777);
   mkdirSync('/proc/777', { recursive: true });
   writeFileSync('/proc/777/stat', `777 (rpm) S ${'1 '.repeat(18)}100 0 0\n`);

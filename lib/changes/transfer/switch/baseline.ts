@@ -1,10 +1,11 @@
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { shortListText } from '../../../findings/finding';
+import { sha256 } from '../../../host/files/archive';
 import { pruneArguments } from '../../../host/files/find';
 import { readLocalFile } from '../../../host/files/local-file';
 import { isBelow } from '../../../host/files/paths';
-import { failureText, runOk } from '../../../host/programs/run';
+import { failureText, runOk, silenceFailure } from '../../../host/programs/run';
 import { type FileTree, runInTree } from '../../../host/storage/local-tree';
 import type { SharedPath } from '../../../host/storage/shared-path';
 import { Failure } from '../../../ocf/failure';
@@ -50,10 +51,12 @@ export function withBaselineDiff<T>(
     const only = async (columns: string) => {
       const outputFile = baseline + columns;
       await runOk('comm', ['-z', columns, files.entries, baseline], { outputFile, timeoutMs: walkTimeoutMs });
-      const entries = readFileSync(outputFile, 'latin1').split('\0').slice(0, -1).map(parseEntry);
-      return entries.filter(counts);
+      return readFileSync(outputFile, 'latin1').split('\0').slice(0, -1).map(parseEntry);
     };
-    return work({ before: await only('-23'), now: await only('-13') }, () => keep(baseline, side));
+    const [before, now] = [await only('-23'), await only('-13')];
+    if (before.length + now.length === 0 && (await sha256(files.entries)) !== (await sha256(baseline)))
+      throw new Failure('command-failed', `comm printed nothing, although ${tree.path} has changed`);
+    return work({ before: before.filter(counts), now: now.filter(counts) }, () => keep(baseline, side));
   });
 }
 
@@ -88,6 +91,7 @@ async function withNewBaseline<T>(side: string, tree: FileTree, work: (baseline:
     });
     const haveVanished = found.stderr.split('\n').every((line) => line.endsWith('No such file or directory'));
     if (found.code !== 0 && !haveVanished) throw new Failure('command-failed', failureText(found));
+    if (found.code === 0 && statSync(baseline).size === 0) throw silenceFailure(found);
     const words = ['-z', '--buffer-size=16M', `--temporary-directory=${scratch}`, `--output=${baseline}`, baseline];
     await runOk('sort', words, { timeoutMs: walkTimeoutMs });
     return await work(baseline);

@@ -61,6 +61,5 @@ async function existingPaths(storage: SharedStorage, paths: readonly string[]): 
 }
 
 async function isEmpty(storage: SharedStorage, path: string): Promise<boolean> {
-  const { code, stdout } = await storage.run(['/bin/ls', '-A', '--', storage.directory + path]);
-  return code === 0 && stdout === '';
+  return (await storage.list(storage.directory + path))?.length === 0;
 }

@@ -85,7 +85,7 @@ async function evaluate(expressions: readonly [string, string][]): Promise<Map<s
   const input = expressions.map((pair) => `${pair.join('\t')}\n`).join('');
   const options = { input, deadline: Deadline.in(evaluationMs), timeoutMs: evaluationMs };
   const { code, stdout } = await runXcat('perl', ['-I', xcatDirectories.perl.path, '-e', printValues], options);
-  if (code !== 0) return undefined;
+  if (code !== 0 || stdout === '') return undefined;
   return new Map([...stdout.matchAll(/^(.*?)\t(.*)$/gm)].map(([, node = '', value = '']) => [node, value]));
 }
 

@@ -1,7 +1,7 @@
-import { writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { type CommandResult, failureCause, run } from '../../../host/programs/run';
+import { type CommandResult, failureCause, run, silenceFailure } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { redact } from '../../../ocf/secrets';
 import { readConnection } from '../../../xcat/cfgloc';
@@ -76,7 +76,10 @@ async function writeDump(
   const onlyTables = ['--skip-databases', '--skip-routines', '--skip-triggers', '--skip-events'];
   const program = mariadbProgram('dump');
   const options = { outputFile, outputHeading, timeoutMs: dumpMs, stop };
-  requireSuccess(`${program} failed`, await run(program, [...usual, allCharacters, ...onlyTables, ...args], options));
+  // With comments, even the dump of an empty database has some text.
+  const result = await run(program, [...usual, '--comments', allCharacters, ...onlyTables, ...args], options);
+  requireSuccess(`${program} failed`, result);
+  if (statSync(outputFile).size === Buffer.byteLength(outputHeading)) throw silenceFailure(result);
 }
 
 /** The statements that create the site's roles and accounts, with their password hashes and privileges. */

@@ -1,6 +1,6 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { failureCause, runForOutput } from '../../../host/programs/run';
+import { failureCause, runForOutput, silenceFailure } from '../../../host/programs/run';
 import { Deadline } from '../../../ocf/deadline';
 import { redact } from '../../../ocf/secrets';
 import { dbConfigDirectories } from '../../../xcat/database-servers';
@@ -49,6 +49,7 @@ export async function postgresqlDumper(directory: string, stop: AbortSignal) {
     const options = { outputFile: join(directory, dump.file), env: connectingTo(dump), timeoutMs: dumpMs, stop };
     const result = await runAsPostgres([tool, '--no-password', '--port', port, ...args], options);
     if (result.code !== 0) throw new Error(`${program} failed: ${failureCause(result)}`);
+    if (statSync(options.outputFile).size === 0) throw silenceFailure(result);
   };
 }
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { listDir } from '../../../host/files/local-file';
 import { trimSlash } from '../../../host/files/paths';
-import { isInstalled, runToEnd } from '../../../host/programs/run';
+import { isInstalled, requireOutput, runToEnd } from '../../../host/programs/run';
 import { unitProcesses } from '../../../host/programs/unit-processes';
 import { runningStartOrStop, stallTimeoutMs } from '../../../host/stall';
 import { sharedStorage } from '../../../host/storage/storage';
@@ -50,7 +50,7 @@ export async function serverOfUnit(unit: string, deadline: Deadline): Promise<Se
   const words = ['show', '--property=Environment', `${unit}.service`];
   // A busy systemd must not fail a start.
   const timeoutMs = runningStartOrStop() ? stallTimeoutMs() : 5000;
-  const { stdout } = await runToEnd('systemctl', words, { deadline, timeoutMs });
+  const { stdout } = requireOutput(await runToEnd('systemctl', words, { deadline, timeoutMs }));
   const { data, shared } = dbServerPaths('postgresql');
   const version = pgdgVersionOf(unit);
   const usual = version === undefined ? data : join(shared[0] ?? '', version, 'data');

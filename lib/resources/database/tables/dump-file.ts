@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs';
-import { failureCause, run } from '../../../host/programs/run';
+import { failureCause, requireOutput, run } from '../../../host/programs/run';
 
 // A dump also has xCAT's logs, and in format 1 the server's other databases. Both may be very large.
 // So grep finds xCAT's tables, and only those parts are read.
@@ -15,7 +15,7 @@ export interface FoundLine {
 /** Returns the lines of a file that match a Perl regular expression. @throws Error. */
 export async function findLines(file: string, pattern: string, stop: AbortSignal): Promise<FoundLine[]> {
   const args = ['--text', '--byte-offset', '--perl-regexp', '-e', pattern, '--', file];
-  const result = await run('grep', args, { timeoutMs: searchMs, stop });
+  const result = requireOutput(await run('grep', args, { timeoutMs: searchMs, stop }));
   if (result.code !== 0 && result.code !== 1) throw new Error(`cannot read ${file}: ${failureCause(result)}`);
   return [...result.stdout.matchAll(/^(\d+):(.*)$/gm)].map(([, offset, text = '']) => ({
     text,

@@ -1,6 +1,6 @@
 import type { ConfigFiles } from '../../../host/files/config-files';
 import { firstLabel } from '../../../host/names/hosts-file';
-import { run } from '../../../host/programs/run';
+import { isSilent, run } from '../../../host/programs/run';
 import type { Deadline } from '../../../ocf/deadline';
 import type { ServerReplacements } from '../../../xcat/references/replace-servers';
 import { parseZones, stockZones, workingDirectory, type Zone } from './named-conf';
@@ -28,7 +28,7 @@ export async function findRecordsToHosts(
   for (const { name, file } of zones) {
     if (file === undefined) continue;
     const dump = deadline.passed() ? undefined : await run('named-checkzone', [...options, name, file], { deadline });
-    if (dump?.code === 0) records.push(parseDnsRecords(dump.stdout));
+    if (dump?.code === 0 && !isSilent(dump)) records.push(parseDnsRecords(dump.stdout));
     else unread.push(name);
   }
   return { records: recordsPointingToHosts(records.flat(), zones, hosts), unread };

@@ -79,7 +79,7 @@ test('the lease time, NFS version and count of returned delegations are read for
 
 test('on NFSv4, and only there, files are read and overwritten with O_DIRECT', async (t) => {
   const path = join(fixture(t).shared, 'file');
-  const runChild = t.captureFn(async () => ({ code: 0, stdout: '', stderr: '' }));
+  const runChild = t.captureFn(async () => ({ code: 0, stdout: 'text', stderr: '' }));
   const mocks = { '../../../../lib/host/programs/child.js': { runChild } };
   const storage = t.mockRequire('../../../../lib/host/storage/storage.js', mocks).sharedStorage('/', long());
   for (const file of [path, '/etc/hosts']) {

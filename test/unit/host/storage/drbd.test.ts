@@ -91,7 +91,7 @@ test('the DRBD version is that of the loaded module, or else of the installed on
   const version = async (loaded: string | undefined, installed: string) => {
     const run = async (program: string) => ({ stdout: program === 'modinfo' ? installed : '' });
     const { drbdConfiguration } = t.mockRequire(`${lib}/host/storage/drbd-configuration`, {
-      [`${lib}/host/programs/run`]: { run, runOk: run, runToEnd: run },
+      [`${lib}/host/programs/run`]: { runForOutput: async () => 'resource r0 {}', runToEnd: run },
       [`${lib}/host/files/local-file`]: { readLocalFile: () => loaded },
     });
     return (await drbdConfiguration('r0', undefined, Deadline.in(60_000))).version;

@@ -357,7 +357,7 @@ test("rpm's links arrive with the targets that it has recorded", async (t) => {
     if (args.some((word) => word.includes('EPOCHNUM'))) return `ipxe-xcat 0:2.0.0-1 ${day(25)}\n`;
     if (args.includes('--all')) return 'bash\nipxe-xcat\n';
     const line = (name: string, target = '') => `ipxe-xcat ${day(25)} ${day(20)} ${loaders}/${name}\t${target}\n`;
-    return args.some((word) => word.includes('FILELINKTOS')) ? line('x86') + line('secure boot', 'x86') : '';
+    return args.some((word) => word.includes('FILELINKTOS')) ? line('x86') + line('secure boot', 'x86') : 'ipxe-xcat\n';
   };
   const { update } = activeNode(t, { rpm });
   replaceMethod(t, thisDistribution(), 'family', 'rhel');
