@@ -1,5 +1,12 @@
 import { parentDirs } from '../../host/files/paths';
-import { type CommandResult, failureText, type RunOptions, requireSuccess, run, silenceFailure } from '../../host/programs/run';
+import {
+  type CommandResult,
+  failureText,
+  type RunOptions,
+  requireSuccess,
+  run,
+  silenceFailure,
+} from '../../host/programs/run';
 import { holdsLabels } from '../../host/selinux/file-systems';
 import { bytesText } from '../../host/storage/directory';
 import { lacksAclSupport, type Mount, mountOf, readMounts } from '../../host/storage/mounts';

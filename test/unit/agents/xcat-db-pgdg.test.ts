@@ -41,12 +41,11 @@ function node(t: Test, installed: string[], data: Record<string, Data>, top = ''
         operands(args)
           .flatMap((path) => readdirSync(path))
           .join('\n'),
-      stat: (args) =>
-        args.includes('--format=%u %g')
-          ? '0 0\n'
-          : operands(args)
-              .map((path) => `${statSync(path).mtimeMs / 1000} ${path}\n`)
-              .join(''),
+      stat: (args) => {
+        if (args.includes('--format=%u %g')) return '0 0\n';
+        const lines = operands(args).map((path) => `${statSync(path).mtimeMs / 1000} ${path}\n`);
+        return lines.length > 0 ? lines.join('') : { code: 1 };
+      },
       cat: (args) =>
         operands(args)
           .map((path) => readFileSync(path, 'utf8'))

@@ -15,6 +15,7 @@ export function attributeStore() {
       const byNode = values.get(name) ?? new Map();
       if (action.startsWith('--update=')) values.set(name, byNode.set(node, action.slice('--update='.length)));
       const wanted = [...byNode].filter(([host]) => action === '--query' && (rest[0] === '--all' || rest[1] === host));
+      if (action === '--query' && wanted.length === 0) return { code: 105, stderr: 'attribute does not exist' };
       return wanted.map(([host, value]) => `name="${name}" host="${host}" value="${value}"\n`).join('');
     };
   return { values, on };
