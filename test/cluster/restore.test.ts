@@ -134,7 +134,7 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
       t.match(await mn1.exec(['xcatha-setup', ...words], limit), { code: 2, stderr: /xcatha-setup restore/ });
   });
 
-  await type(mn2, 'echo later >/srv/gpu/gpu.tmpl; rm -r /srv/gpu/more.pkglist /home/alice/.xcat');
+  await type(mn2, 'echo later >/srv/gpu/gpu.tmpl; rm -r /srv/gpu/more.pkglist /home/alice/.xcat; userdel -r bob');
   const changed = () => type(mn2, 'grep -r . /srv/gpu; ls -A /home/alice /var/lib/xcatha');
   const snapshot = () =>
     type(
@@ -192,6 +192,13 @@ test('a pair is backed up, and restored after the loss of its storage', async (t
       t.equal(await type(node, 'grep -r . /srv/sync'), '/srv/sync/edited:later\n', 'an edit and a deletion stay');
       const revoked = 'ls /etc/sudoers.d; cat /root/.ssh/authorized_keys; true';
       t.notMatch(await type(node, revoked), /^old$|#revoked/m, "so do those of the host's own files");
+      const accounts = () => type(node, 'cat /etc/passwd /etc/shadow');
+      await waitUntil(
+        async () => !/^bob:/m.test(await accounts()),
+        240_000,
+        `${node.name} has lost the deleted account`,
+      );
+      t.match(await accounts(), /^alice:!.*:1:$/m, 'a locked account stays locked');
     }
     t.match(output, /make this again: \/install\/rhels9\/x86_64: installation media/);
     t.match(output, /\/install\/rhels9\/x86_64 \(osdistro\.dirpaths of rhels9-x86_64\) is missing/);

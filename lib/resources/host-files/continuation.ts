@@ -2,8 +2,11 @@ import { readFileSync, rmSync, statSync } from 'node:fs';
 import { replaceFile } from '../../host/files/atomic-file';
 import type { Deadline } from '../../ocf/deadline';
 import { tryCall } from '../../ocf/failure';
-import { type HostRecord, storedHostRecord, writeHostRecord } from './host-record';
+import { readAccountFiles } from './accounts/file-access';
+import { parseAccounts } from './accounts/file-format';
+import { accountMemoryOf, type HostRecord, storedHostRecord, writeHostRecord } from './host-record';
 import { withHostFilesLock } from './own-files';
+import { accountsForNewHosts, rebuiltAccounts } from './restored-accounts';
 import { absent } from './rule';
 import { Store, type StoredFile, storeDirectory } from './store';
 
@@ -30,28 +33,32 @@ export async function copyIndex(present: Store, directory: string, deadline: Dea
 }
 
 /**
- * For when the present index is lost: marks the old one in `directory`, so that each host keeps what it has later versions of. It is emptied
- * if it says nothing about these hosts. @throws as Store.commit.
+ * For when the present index is lost: brings the old one in `directory` up to what this host knows, so that each host keeps what it has later
+ * versions of. @throws Error if this host's account files are damaged; as Store.commit.
  */
-export function markIndexAsRestored(directory: string, hasSameHosts: boolean, deadline: Deadline): Promise<void> {
+export function rebuildIndex(directory: string, deadline: Deadline): Promise<void> {
   return withHostFilesLock(deadline, async () => {
     const record = storedHostRecord();
     const old = intactStore(directory);
-    const isUsable = old && (!hasSameHosts || old.index.origin === record?.origin);
-    const store = isUsable ? old : emptyStore(directory);
-    const writtenAt = isUsable ? Math.floor(statSync(old.indexFile).mtimeMs) : 0;
-    const ownRecord = hasSameHosts ? record : undefined;
-    // The next active node decides then, as after a set-up.
-    if (!isUsable && !ownRecord) return;
+    const store = old && old.index.origin === record?.origin ? old : emptyStore(directory);
+    // Nothing tells what has been deleted since, so the first active node decides, as after a set-up.
+    if (!record) return;
 
-    const { parents, distributed, accounts } = store.index;
-    const files = { ...laterFiles(ownRecord), ...withTimes(store.index.files, writtenAt) };
-    if (ownRecord) {
-      await writeHostRecord(withLaterVersions(ownRecord, files));
-      store.index = { ...store.index, origin: ownRecord.origin };
-    }
-    await store.commit({ files, parents, distributed, accounts }, deadline);
+    const writtenAt = store === old ? Math.floor(statSync(old.indexFile).mtimeMs) : 0;
+    const files = { ...laterFiles(record), ...withTimes(store.index.files, writtenAt) };
+    const own = record.accounts && parseAccounts(await readAccountFiles('', deadline));
+    const accounts = own && rebuiltAccounts(store.index.accounts, own, accountMemoryOf(record));
+    await writeHostRecord(withLaterVersions(record, files));
+    store.index = { ...store.index, origin: record.origin };
+    await store.commit({ ...store.index, files, accounts }, deadline);
   });
+}
+
+/** New hosts get all that the backup's index has, unless that is damaged. @throws as Store.commit. */
+export async function prepareIndexForNewHosts(directory: string, deadline: Deadline): Promise<void> {
+  const store = intactStore(directory) ?? emptyStore(directory);
+  const { accounts } = store.index;
+  if (accounts) await store.commit({ ...store.index, accounts: accountsForNewHosts(accounts) }, deadline);
 }
 
 /** With the present time, this host's versions of the paths replace the management node's. Throws system errors. */
@@ -77,8 +84,8 @@ function withTimes(files: Files, writtenAt: number): Files {
 }
 
 /** The files that the management node has got since the old index. Without an entry, they would count as this host's strays. */
-function laterFiles(record: HostRecord | undefined): Files {
-  const paths = Object.entries(record?.agreed ?? {}).flatMap(([path, version]) => (version === absent ? [] : path));
+function laterFiles(record: HostRecord): Files {
+  const paths = Object.entries(record.agreed).flatMap(([path, version]) => (version === absent ? [] : path));
   return Object.fromEntries(paths.map((path) => [path, { version: absent, savedAt: 0, uses: [] }]));
 }
 

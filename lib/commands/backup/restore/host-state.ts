@@ -2,7 +2,12 @@ import { mustRunXcatHere } from '../../../changes/runner/membership';
 import { type Step, StepPlan } from '../../../changes/runner/step';
 import { Deadline } from '../../../ocf/deadline';
 import type { RestoreRequest } from '../../../options';
-import { copyIndex, intactStore, markIndexAsRestored } from '../../../resources/host-files/continuation';
+import {
+  copyIndex,
+  intactStore,
+  prepareIndexForNewHosts,
+  rebuildIndex,
+} from '../../../resources/host-files/continuation';
 import { settleInChild } from '../../../resources/host-files/report';
 import { rootKeyRecordNames } from '../../../resources/saved-state/root-keys';
 import { savedStateIn } from '../../../resources/saved-state/saved-state';
@@ -16,11 +21,12 @@ const hostRecordNames = [...rootKeyRecordNames, hostKeysRecordName, exportsRecor
 const recordsMs = 600_000;
 
 /** Puts the present records, which have been set aside, in the place of the old ones in `target`. @throws Error; Failure `storage-*`. */
-export async function keepHostState({ aside, hasSameHosts = false }: RestoreRequest, target: string): Promise<void> {
+export async function keepHostState({ aside, hasSameHosts }: RestoreRequest, target: string): Promise<void> {
   const deadline = Deadline.in(recordsMs);
-  if (!hasSameHosts || !aside) return markIndexAsRestored(target, hasSameHosts, deadline);
+  if (!hasSameHosts) return prepareIndexForNewHosts(target, deadline);
+  if (!aside) return rebuildIndex(target, deadline);
   const present = intactStore(aside.place);
-  await (present ? copyIndex(present, target, deadline) : markIndexAsRestored(target, true, deadline));
+  await (present ? copyIndex(present, target, deadline) : rebuildIndex(target, deadline));
   for (const name of hostRecordNames) {
     const value = await savedStateIn(aside.place, deadline)
       .read(name)
