@@ -376,7 +376,7 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     hostPolicy: ofSelinux(({ directory }) => hostPolicy(directory)),
     sharedLabels: ofSelinux(async ({ directory, attachments }) => {
       if (!valueIfKnown(await storage())?.manifest) throw new NotApplicable('this node does not see the data');
-      return sharedLabels(directory, attachments, deadline);
+      return sharedLabels(directory, attachments, 'sample', deadline);
     }),
     networkdLinks: ofSetup(async (own) => networkdLinks(own, valueOrSkip(await addresses()))),
     hostsConflicts: ofData(async (_, directory) => {

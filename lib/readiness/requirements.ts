@@ -7,6 +7,7 @@ import { nicAddresses } from '../host/network/addresses';
 import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '../host/network/sockets';
 import { procLink, procText } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
+import { selinuxMode } from '../host/selinux/mode';
 import { daemonTimeZone, utcOffsetReader } from '../host/time-zone';
 import { tableInterfaces } from '../inspection/facts/node-differences';
 import { sharedLabels } from '../inspection/facts/selinux';
@@ -174,7 +175,9 @@ async function labelFault(
   deadline: Deadline,
 ): Promise<Requirements['labelFault']> {
   if (!hasSelinux()) return 'disabled';
-  const { areHeld, mislabelled } = await sharedLabels(directory, attachments, deadline);
+  // A single file that is denied here already is no reason against a takeover.
+  const search = selinuxMode() === 'enforcing' ? 'tops' : 'sample';
+  const { areHeld, mislabelled } = await sharedLabels(directory, attachments, search, deadline);
   if (!areHeld) return 'storage';
   return mislabelled.length > 0 ? 'files' : undefined;
 }

@@ -23,15 +23,26 @@ const outsideImages = ['-name', 'rootimg*', '-type', 'd', '-exec', 'test', '-d',
 
 /** A tree may have millions of files, and the administrator can interrupt the command. */
 const relabellingMs = 24 * 3600_000;
-/** A search for missing labels is part of reports, so it only takes a sample. */
-const sample = { depth: '3', seconds: '3' };
+/** How far below the tops of the trees a search looks. A report takes a sample, which ends after a few seconds. */
+export type LabelSearch = 'tops' | 'sample' | 'all';
 
-/** The paths in these trees that need another label. Trees that do not exist have none. @throws Failure `command-failed`; as `runner`. */
-export async function mislabelledPaths(trees: readonly string[], runner: TreeRunner = runHere): Promise<string[]> {
+/** Enough to name some, and few enough for one command line. */
+const mostCandidates = 200;
+
+/** Paths in these trees that need another label. Trees that do not exist have none. @throws Failure `command-failed`; as `runner`. */
+export async function mislabelledPaths(
+  trees: readonly string[],
+  search: LabelSearch,
+  runner: TreeRunner = runHere,
+): Promise<string[]> {
   const tops = await mislabelledTops(trees, runner);
-  if (tops.length > 0) return tops;
-  const search = restoreconOn(trees, ['-maxdepth', sample.depth], withoutLabel, ['-n', '-v']);
-  return pathsToRelabel((await runner(['timeout', sample.seconds, ...search])).stdout);
+  if (tops.length > 0 || search === 'tops') return tops;
+  // Each path is written at once, so that those of a search that runs out of time count too.
+  const action = ['-printf', '%p\\0\\c', '-prune'];
+  const find = (depth: string[]) => findCommand(trees, depth, [...withoutLabel, ...action]);
+  const { stdout } = await runner(search === 'all' ? find([]) : ['timeout', '3', ...find(['-maxdepth', '3'])]);
+  const candidates = stdout.split('\0').slice(0, -1).slice(0, mostCandidates);
+  return candidates.length > 0 ? mislabelledTops(candidates, runner) : [];
 }
 
 /**
@@ -70,8 +81,11 @@ async function mislabelledTops(trees: readonly string[], runner: TreeRunner): Pr
 }
 
 function restoreconOn(places: readonly string[], depth: string[], selection: string[], flags: string[]): string[] {
-  const action = ['-exec', 'restorecon', '-i', ...flags, '{}', '+'];
-  return ['find', ...places, ...depth, '-xdev', '-ignore_readdir_race', ...outsideImages, ...selection, ...action];
+  return findCommand(places, depth, [...selection, '-exec', 'restorecon', '-i', ...flags, '{}', '+']);
+}
+
+function findCommand(places: readonly string[], depth: string[], expression: string[]): string[] {
+  return ['find', ...places, ...depth, '-xdev', '-ignore_readdir_race', ...outsideImages, ...expression];
 }
 
 /** A label is not wrong just because the policy does not know the path: the site may have set it with chcon. */

@@ -31,7 +31,8 @@ export async function labelAs(path: string, entry: string, batch: readonly strin
   const labelled: { readonly member: string; readonly label: string }[] = [];
   for (const { below, type } of members) {
     const label = await policyLabel(path + below, type, batch, paths);
-    if (label !== undefined) labelled.push({ member: entry + below, label });
+    // Where the policy does not know the path, the label of the directory is better: the site may have set it by hand.
+    if (label !== undefined && !label.includes(':default_t:')) labelled.push({ member: entry + below, label });
   }
   for (const [label, group] of Map.groupBy(labelled, (one) => one.label))
     for (const some of inPortions(group.map(({ member }) => member)))

@@ -18,10 +18,21 @@ export function missingEquivalences(directory: string): string[] {
   return wantedRules(directory, lines).filter((rule) => !present.includes(rule));
 }
 
+/** The site's rules for paths in the directory come last, and so still apply. */
 export async function addEquivalences(directory: string): Promise<void> {
-  const lines = readLines();
-  const wanted = wantedRules(directory, lines);
-  await writeLines([...lines.filter((line) => !wanted.includes(normalized(line))), ...wanted]);
+  const ofSite = withoutOwnRules(directory);
+  const isInside = (line: string) => isRuleBelow(normalized(line), realPath(directory));
+  const wanted = wantedRules(directory, readLines());
+  await writeLines([...ofSite.filter((line) => !isInside(line)), ...wanted, ...ofSite.filter(isInside)]);
+}
+
+/** The patterns of the site's file contexts that the equivalence takes out of effect. */
+export function hiddenContexts(directory: string): string[] {
+  const text = readLocalFile(`${policyDirectory()}/contexts/files/file_contexts.local`) ?? '';
+  const top = realPath(directory);
+  return (text.match(/^\S+/gm) ?? []).filter(
+    (pattern) => pattern.startsWith(`${top}/`) || pattern.startsWith(`${top}(`),
+  );
 }
 
 export function hasEquivalences(directory: string): boolean {
@@ -40,9 +51,17 @@ function withoutOwnRules(directory: string): string[] {
 
 /** Only one rule is applied to a path, the last that matches. So each of the site's own rules is repeated for the shared directory. */
 function wantedRules(directory: string, lines: readonly string[]): string[] {
-  const top = resolveSymlinks(readMounts(), directory);
-  const ofSite = lines.map(normalized).filter((rule) => rule.startsWith('/') && !isBelow(rule.split(' ')[0], [top]));
+  const top = realPath(directory);
+  const ofSite = lines.map(normalized).filter((rule) => rule.startsWith('/') && !isRuleBelow(rule, top));
   return [`${top} /`, ...ofSite.map((rule) => top + rule)];
+}
+
+function isRuleBelow(rule: string, top: string): boolean {
+  return isBelow(rule.split(' ')[0], [top]);
+}
+
+function realPath(directory: string): string {
+  return resolveSymlinks(readMounts(), directory);
 }
 
 function normalized(line: string): string {

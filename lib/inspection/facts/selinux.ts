@@ -5,7 +5,7 @@ import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { catalogue } from '../../resources/services/catalogue';
 import { isModuleCurrent, pathsLabelledByModule } from '../../resources/services/policy-module';
-import { mislabelledPaths } from '../../xcat/labels';
+import { type LabelSearch, mislabelledPaths } from '../../xcat/labels';
 import { toSharedPaths } from '../../xcat/layout';
 
 // What the set-up gives a host with SELinux, as far as it is there. None of this may be called on a host without.
@@ -33,7 +33,7 @@ export async function hostPolicy(directory: string): Promise<HostPolicy> {
   return {
     hasModule,
     hasEquivalence: missingEquivalences(directory).length === 0,
-    mislabelled: hasModule ? await mislabelledPaths(pathsLabelledByModule()) : [],
+    mislabelled: hasModule ? await mislabelledPaths(pathsLabelledByModule(), 'all') : [],
   };
 }
 
@@ -47,11 +47,14 @@ export function servedTrees(directory: string, attachments: readonly SharedPath[
 export async function sharedLabels(
   directory: string,
   attachments: readonly SharedPath[],
+  search: Exclude<LabelSearch, 'all'>,
   deadline: Deadline,
 ): Promise<SharedLabels> {
   const areHeld = holdsLabels(directory);
   if (!areHeld || missingEquivalences(directory).length > 0) return { areHeld, mislabelled: [] };
   const storage = sharedStorage(directory, deadline, searchMs);
-  const mislabelled = await mislabelledPaths(servedTrees(directory, attachments), (words) => storage.run(words));
+  const mislabelled = await mislabelledPaths(servedTrees(directory, attachments), search, (words) =>
+    storage.run(words),
+  );
   return { areHeld, mislabelled };
 }

@@ -39,7 +39,7 @@ const scripts = {
 
 export const equivalences = '/etc/selinux/targeted/contexts/files/file_contexts.subs';
 
-export function selinuxHost(t: Test, { mode = 'enforcing', mountOptions = 'rw,seclabel' } = {}) {
+export function selinuxHost(t: Test, { mode = 'enforcing', mountOptions = 'rw,seclabel', acceptsModule = true } = {}) {
   const root = fs.realpathSync(t.testdir({ labels: {}, bin: {} }));
   const at = (name: string) => join(root, name);
   const labelFile = (name: string) => at(`labels/${fs.lstatSync(at(name)).ino}`);
@@ -69,7 +69,7 @@ export function selinuxHost(t: Test, { mode = 'enforcing', mountOptions = 'rw,se
     '/proc/self/attr/current': 'u:r:unconfined_t:s0',
     '/proc/self/mountinfo': `1 0 8:1 / / rw - xfs /dev/sda rw,seclabel\n2 1 8:2 / ${at('shared')} rw - xfs /dev/sdb ${mountOptions}\n`,
   });
-  return { at, put, setLabel, labelOf, hasModule, started: simulatePrograms(t, root) };
+  return { at, put, setLabel, labelOf, hasModule, started: simulatePrograms(t, root, acceptsModule) };
 }
 
 function simulateKernel(t: Test, hasModule: () => boolean, files: Record<string, string | undefined>): void {
@@ -86,12 +86,13 @@ function simulateKernel(t: Test, hasModule: () => boolean, files: Record<string,
 }
 
 /** Returns the commands as they are started. */
-function simulatePrograms(t: Test, root: string): string[] {
+function simulatePrograms(t: Test, root: string, acceptsModule: boolean): string[] {
   const started: string[] = [];
   const marker = join(root, 'labels/module');
   const semodule = spawner(
     () => true,
     ([, action]) => {
+      if (!acceptsModule) return { code: 1, stderr: 'Failed to resolve allow statement' };
       if (action === '--install') fs.writeFileSync(marker, '');
       if (action === '--remove') fs.rmSync(marker);
       return `100 xcat pp\n${fs.existsSync(marker) ? '400 xcatha cil\n' : ''}`;

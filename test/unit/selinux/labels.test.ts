@@ -1,4 +1,5 @@
 import { test } from 'tap';
+import { run } from '../../../lib/host/programs/run';
 import { mislabelledPaths, relabel } from '../../../lib/xcat/labels';
 import { selinuxHost } from './host';
 
@@ -10,11 +11,11 @@ test('a tree that was copied without labels is relabelled, but not the root of a
   const inside = [`${image}/rootimg/`, `${image}/rootimg/etc/shadow`, `${image}/rootimg-statelite/etc/passwd`];
   put(Object.fromEntries([...outside, ...inside].map((name) => [name, 'mnt_t'])));
   const trees = [at('shared/install'), at('shared/missing')];
-  t.strictSame(await mislabelledPaths(trees), [at('shared/install')]);
+  t.strictSame(await mislabelledPaths(trees, 'sample'), [at('shared/install')]);
   await relabel(trees, t.fail);
   t.strictSame(outside.map(labelOf), ['public_content_t', 'public_content_t', 'public_content_t']);
   t.strictSame(inside.map(labelOf), ['mnt_t', 'mnt_t', 'mnt_t']);
-  t.strictSame(await mislabelledPaths(trees), []);
+  t.strictSame(await mislabelledPaths(trees, 'sample'), []);
 });
 
 test('a profile that is named rootimg is relabelled, apart from its root', async (t) => {
@@ -29,7 +30,7 @@ test("in a tree that has its labels, only the missing ones are set, and the site
   const { at, put, labelOf } = selinuxHost(t);
   const files = { 'shared/install/a': 'unlabeled_t', 'shared/install/b': 'default_t', 'shared/install/own': 'own_t' };
   put({ 'shared/install/': 'public_content_t', ...files });
-  t.strictSame((await mislabelledPaths([at('shared/install')])).sort(), [
+  t.strictSame((await mislabelledPaths([at('shared/install')], 'sample')).sort(), [
     at('shared/install/a'),
     at('shared/install/b'),
   ]);
@@ -37,11 +38,24 @@ test("in a tree that has its labels, only the missing ones are set, and the site
   t.strictSame(Object.keys(files).map(labelOf), ['public_content_t', 'public_content_t', 'own_t']);
 });
 
+test('only a whole search finds a file deep in a tree, and a sample that runs out of time keeps its finds', async (t) => {
+  const { at, put } = selinuxHost(t);
+  const directories = ['', 'a/', 'a/b/', 'a/b/c/'].map((name) => [`shared/install/${name}`, 'public_content_t']);
+  put({ ...Object.fromEntries(directories), 'shared/install/a/b/c/cn1': 'unlabeled_t' });
+  const [trees, deep] = [[at('shared/install')], at('shared/install/a/b/c/cn1')];
+  t.strictSame(await mislabelledPaths(trees, 'sample'), []);
+  t.strictSame(await mislabelledPaths(trees, 'all'), [deep]);
+  const timingOut = async ([program, ...args]) =>
+    program === 'timeout' ? { code: 124, stdout: `${deep}\0/cut o`, stderr: '' } : run(program, args);
+  t.strictSame(await mislabelledPaths(trees, 'sample', timingOut), [deep]);
+  t.strictSame(await mislabelledPaths(trees, 'tops', timingOut), []);
+});
+
 test('a tree that the policy does not know keeps the labels that were set by hand', async (t) => {
   const { at, put, labelOf } = selinuxHost(t);
   put({ 'shared/data/': 'own_t', 'shared/data/file': 'own_t', 'shared/plain/': 'default_t' });
   const trees = [at('shared/data'), at('shared/plain')];
-  t.strictSame(await mislabelledPaths(trees), []);
+  t.strictSame(await mislabelledPaths(trees, 'sample'), []);
   await relabel(trees, t.fail);
   t.strictSame(['shared/data', 'shared/data/file'].map(labelOf), ['own_t', 'own_t']);
 });

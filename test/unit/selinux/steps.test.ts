@@ -24,7 +24,7 @@ function setUp(t: Test, choices = {}, changes = {}) {
   return {
     ...host,
     context,
-    run: (step) => step.run({ ...io, context, memo: undefined, note }),
+    run: (step, warn = io.warn) => step.run({ ...io, warn, context, memo: undefined, note }),
     undo: () => selinuxPolicyStep.undo({ ...io, memo }),
     stateOf: async (step) => (await step.check(context)).state,
     rules: () => readFileSync(equivalences, 'utf8'),
@@ -64,6 +64,28 @@ test('a later set-up repairs only what is missing, and replaces the module of an
     t.equal(await stateOf(selinuxPolicyStep), 'done', name);
     t.equal(installations(), name === 'the module' ? 2 : 1);
   }
+});
+
+test("the site's equivalences in the shared directory still apply, and its file contexts there are named", async (t) => {
+  const { context, run, rules } = setUp(t);
+  const { directory } = context;
+  writeFileSync(equivalences, `${directory}/pg /var/lib/pgsql\n`);
+  writeFileSync(
+    equivalences.replace(/subs$/, 'local'),
+    `${directory}/apps(/.*)?  u:r:a_t:s0\n${directory}2  u:r:a_t:s0\n`,
+  );
+  t.match((await selinuxPolicyStep.check(context)).warnings.map(findingText), [/apps\(\/\.\*\)\? will no longer/]);
+  await run(selinuxPolicyStep);
+  t.equal(rules(), `${directory} /\n${directory}/pg /var/lib/pgsql\n`);
+});
+
+test('a policy that refuses the module fails the set-up, but not on a permissive host', async (t) => {
+  await t.test('enforcing', (t) => t.rejects(setUp(t, { acceptsModule: false }).run(selinuxPolicyStep), /to resolve/));
+  await t.test('permissive', async (t) => {
+    const warnings: string[] = [];
+    await setUp(t, { acceptsModule: false, mode: 'permissive' }).run(selinuxPolicyStep, (text) => warnings.push(text));
+    t.match(warnings, [/must stay permissive.*to resolve/]);
+  });
 });
 
 test('a rollback removes the module only if its own run has brought it', async (t) => {

@@ -155,7 +155,7 @@ export const restoreFilesStep: Step<FilesMemo> = {
       await moveTree(staging + path, directory + path);
     }
     await keepHostState(restore, directory);
-    await restoreMedia(restore, directory, staging, work.stop);
+    await restoreMedia(restore, directory, staging, work);
     const copied = attachmentPaths(localPathsContext(context));
     await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
     await writeMissingChecksums(restore, directory, work.stop);

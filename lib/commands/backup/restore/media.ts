@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path';
+import type { StepIo } from '../../../changes/runner/step';
 import { existsOnStorage, makeParents, moveTree } from '../../../changes/transfer/file-operations';
 import { rsyncCopyFlags, runCopyOk } from '../../../changes/transfer/rsync';
 import { type Finding, warning } from '../../../findings/finding';
@@ -9,6 +10,7 @@ import { runOk } from '../../../host/programs/run';
 import { shellWord } from '../../../host/programs/shell-word';
 import { errorText, tryCall } from '../../../ocf/failure';
 import { withCompanions } from '../../../xcat/files/image-archives';
+import { relabel } from '../../../xcat/labels';
 import type { UnpackedImage } from '../../../xcat/records/unpacked-images';
 import {
   type BackupIndex,
@@ -160,7 +162,7 @@ export async function restoreMedia(
   restore: RestoreDetails,
   directory: string,
   staging: string,
-  stop: AbortSignal,
+  { stop, warn }: Pick<StepIo, 'stop' | 'warn'>,
 ): Promise<void> {
   const take = async (from: RestoreSource, archive: string, whole: readonly string[], partly: readonly string[]) => {
     await removeTree(staging);
@@ -170,16 +172,13 @@ export async function restoreMedia(
       if (!(await existsOnStorage(directory, staging + path))) continue;
       await makeParents(path, directory);
       if (partly.includes(path)) {
-        await runCopyOk(
-          [...rsyncCopyFlags([directory]), '--modify-window=-1', `${staging}${path}/`, directory + path],
-          {
-            timeoutMs: tarTimeoutMs,
-            stop,
-          },
-        );
+        const args = [...rsyncCopyFlags([directory]), '--modify-window=-1', `${staging}${path}/`, directory + path];
+        await runCopyOk(args, { timeoutMs: tarTimeoutMs, stop });
       } else {
         await replaceWithStaged(path, directory, staging);
       }
+      // This archive may lack the labels that the tree around the path has.
+      await relabel([directory + path], warn, stop);
     }
   };
   const lacking = lackingPaths(restore).map(({ path }) => path);

@@ -1,19 +1,20 @@
 import { isNewHost } from '../../../changes/runner/membership';
 import { type RemovalStep, type SetupContext, type Step, type StepIo, StepPlan } from '../../../changes/runner/step';
-import { shortListText } from '../../../findings/finding';
+import { type Message, shortListText, warning } from '../../../findings/finding';
 import { hasSelinux } from '../../../host/files/atomic-file';
 import {
   addEquivalences,
   equivalenceFile,
   hasEquivalences,
+  hiddenContexts,
   missingEquivalences,
   removeEquivalences,
 } from '../../../host/selinux/equivalence';
 import { hidesLabels, holdsLabels } from '../../../host/selinux/file-systems';
 import { selinuxMode } from '../../../host/selinux/mode';
-import { hostPolicy, servedTrees, sharedLabels } from '../../../inspection/facts/selinux';
+import { hostPolicy, servedTrees } from '../../../inspection/facts/selinux';
 import { isOrWillBeEnforcing, storageWithoutLabelsFinding } from '../../../inspection/rules/selinux';
-import { Deadline } from '../../../ocf/deadline';
+import { errorText } from '../../../ocf/failure';
 import {
   forgetModule,
   installModule,
@@ -23,11 +24,9 @@ import {
   removeModule,
   wasModuleInstalled,
 } from '../../../resources/services/policy-module';
-import { relabel } from '../../../xcat/labels';
+import { mislabelledPaths, relabel } from '../../../xcat/labels';
 
 // These steps run on a permissive host too, so that the site can make it enforcing at any time.
-
-const searchMs = 60_000;
 
 interface PolicyMemo {
   readonly directory: string;
@@ -53,13 +52,20 @@ export const selinuxPolicyStep: Step<PolicyMemo> = {
       ...(hasEquivalence ? [] : [`label the paths in ${directory} like those in /, by a rule in ${equivalenceFile()}`]),
       ...(hasModule && mislabelled.length === 0 ? [] : [`relabel ${pathsLabelledByModule().join(' and ')}`]),
     ];
-    return { ...StepPlan.todoOr(plan, StepPlan.done('it is installed')), warnings: faults };
+    const warnings = [...faults, ...(hasEquivalence ? [] : hiddenContextWarnings(directory))];
+    return { ...StepPlan.todoOr(plan, StepPlan.done('it is installed')), warnings };
   },
 
   async run({ context: { directory }, memo, note, progress, warn, stop }) {
     await note(memo ?? { directory, isNew: !wasModuleInstalled() });
     progress('semodule is building the policy');
-    if (!isModuleCurrent()) await installModule();
+    try {
+      if (!isModuleCurrent()) await installModule();
+    } catch (error) {
+      // The pair works without the module for as long as nothing is enforced.
+      if (selinuxMode() !== 'permissive') throw error;
+      warn(`this host must stay permissive, because its policy does not accept the module: ${errorText(error)}`);
+    }
     if (missingEquivalences(directory).length > 0) await addEquivalences(directory);
     await relabel(pathsLabelledByModule(), warn, stop);
   },
@@ -68,6 +74,17 @@ export const selinuxPolicyStep: Step<PolicyMemo> = {
     if (memo.isNew) await removePolicy(memo.directory, warn);
   },
 };
+
+function hiddenContextWarnings(directory: string): Message[] {
+  const patterns = hiddenContexts(directory);
+  if (patterns.length === 0) return [];
+  return [
+    warning(
+      `your file contexts for ${shortListText(patterns)} will no longer apply; their files keep their labels until you relabel them`,
+      `define them again without ${directory} at the beginning`,
+    ),
+  ];
+}
 
 /** A host to which the active node relays the shared directory does not see the storage, but mounts it with the same options. */
 function lacksLabels({ directory, filesystem, relayed }: SetupContext): boolean {
@@ -84,7 +101,7 @@ export const selinuxLabelsStep: Step = {
     const getsData = !manifest || options.restore !== undefined || newShares.length > 0;
     if (getsData || missingEquivalences(directory).length > 0)
       return StepPlan.todo('relabel the files that need it, but none in the root of an image');
-    const { mislabelled } = await sharedLabels(directory, attachments, Deadline.in(searchMs));
+    const mislabelled = await mislabelledPaths(servedTrees(directory, attachments), 'all');
     if (mislabelled.length === 0) return StepPlan.done('they are set');
     return StepPlan.todo(`relabel the files that need it, such as ${shortListText(mislabelled, 3)}`);
   },

@@ -1,6 +1,5 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { putInPlace, resolveLinks } from '../../../host/files/atomic-file';
 import type { ConfigFiles } from '../../../host/files/config-files';
 import { type CommandResult, failureCause, isInstalled, run } from '../../../host/programs/run';
 import { runWithTempDirectory } from '../../../host/run-state';
@@ -80,15 +79,12 @@ export async function runCheckerOnTexts(
   deadline: Deadline,
 ): Promise<ConfigCheckResult> {
   if (!isInstalled(checkers[server][0])) return 'unknown';
-  const result = await runWithTempDirectory(async (directory) => {
-    const pairs: string[] = [];
-    for (const [covered, text] of rewritten) {
-      const file = join(directory, String(pairs.length));
-      await putInPlace(file, (temporary) => writeFileSync(temporary, text, 'latin1'), {
-        copyOf: resolveLinks(covered),
-      });
-      pairs.push(file, covered);
-    }
+  const result = await runWithTempDirectory((directory) => {
+    const pairs = [...rewritten].flatMap(([covered, text], index) => {
+      const file = join(directory, String(index));
+      writeFileSync(file, text, 'latin1');
+      return [file, covered];
+    });
     const command = ['perl', '-e', coverAndRun, ...pairs, '--', ...checkers[server], path];
     return run('unshare', ['--mount', '--propagation=slave', ...command], { deadline, timeoutMs: checkLimitMs });
   });

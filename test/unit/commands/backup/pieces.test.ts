@@ -86,7 +86,7 @@ function siteWithBackups(t: Test) {
     const details = { ...(await withMediaSource(await openSource(path, stop), [], stop)), kept: [] };
     mkdirSync(`${shared}/staging`, { recursive: true });
     setSelfCommand(compiledProgram);
-    await restoreMedia(details, shared, `${shared}/staging`, stop);
+    await restoreMedia(details, shared, `${shared}/staging`, { stop, warn: () => {} });
     await unpackArchive(details, 'boot.tar', shared, 'numbers', stop);
     return { shared, details, restored: shared + install };
   };

@@ -230,7 +230,7 @@ test('a partial backup deletes no last copy, and its restore takes the rest from
   writeFiles(directory, { [`${install}/repos/stale.rpm`]: '', [`${install}/deleted`]: '', [`${tftp}/old`]: '' });
   const source = await openSource(destination, stop);
   const restore = { ...(await withMediaSource(source, [], stop)), kept: [] };
-  await restoreMedia(restore, directory, `${top}/staging`, stop);
+  await restoreMedia(restore, directory, `${top}/staging`, { stop, warn: () => {} });
   writeFiles(directory + install, { 'new/of-this-host.rpm': '' });
   await renewBootFiles(restore, { directory, copied: [install, tftp], xcatVersion: '' }, { stop });
   const listing = (name: string) => readdirSync(`${directory}${install}/${name}`);
@@ -251,7 +251,7 @@ async function restoreFromOthers({ top }, path: string) {
   const directory = `${top}/restored-${crypto.randomUUID()}`;
   const restore = { ...(await withMediaSource(await openSource(path, stop), [], stop)), kept: [] };
   mkdirSync(directory);
-  await restoreMedia(restore, directory, `${directory}/staging`, stop);
+  await restoreMedia(restore, directory, `${directory}/staging`, { stop, warn: () => {} });
   const context = { directory, mode: 'create', options: { restore }, journal: { entry() {} } };
   const { warnings } = await listMissingFilesStep.check(context);
   const toMake = warnings.map(findingText).filter((text) => text.startsWith('make this again'));

@@ -96,6 +96,13 @@ test('a new file and its directories get the labels of their real paths, and non
   t.strictSame(['rootimg', 'rootimg/etc', 'rootimg/etc/file'].map(labelOf), ['dir:/rootimg', undefined, undefined]);
 });
 
+test('a new file for which the policy has only the default keeps what it has inherited', async (t) => {
+  const { at, labelOf, programs } = host(t);
+  programs.matchpathcon = () => 'system_u:object_r:default_t:s0\n';
+  await replaceFile(at('file'), 'text');
+  t.equal(labelOf('file'), undefined);
+});
+
 test("a file that takes the place of a link does not get its target's label, nor the reverse", async (t) => {
   const { at, put, labelOf } = host(t);
   put('stub', 'of the target');

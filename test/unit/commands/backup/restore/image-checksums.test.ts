@@ -72,7 +72,7 @@ function siteWith(t: Test, files: Record<string, string>) {
     writeFiles(join(target, install, image), { kernel: '', ...own });
     mkdirSync(target + tftp);
     const details = { ...source, media, kept: [], shares: [], records: [] };
-    await restoreMedia(details, target, newDirectory(), stop);
+    await restoreMedia(details, target, newDirectory(), { stop, warn: () => {} });
     await renewBootFiles(details, { directory: target, copied: [install, tftp], xcatVersion: '2.20.1' }, { stop });
     await writeMissingChecksums(details, target, stop);
     return join(target, install, image);
