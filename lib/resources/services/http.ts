@@ -20,6 +20,7 @@ export const http: Service = {
   // The distributions' units wait until the last download has ended.
   hooks: () => ['ExecStop=', 'KillSignal=SIGTERM'],
   servesBootFiles: true,
+  hangsWithStorage: true,
   ask: installProblem,
   hungReason: 'http-install',
 };

@@ -15,7 +15,6 @@ import {
   unitsOf,
 } from './catalogue';
 import { consoleServerInUse, isConsoleServer } from './consoles';
-import { chooseDhcp, dhcpUnits } from './dhcp/dhcpd';
 import { exportsSharedPaths, xcatUsesNfs } from './nfs/service';
 import { unitPackage } from './packages';
 
@@ -132,13 +131,12 @@ function isPresent(name: ServiceName): boolean {
   return unitsOf(name).length > 0 && (name !== 'nfs' || exportsSharedPaths());
 }
 
-/** The same services with the DHCP server that xCAT's site table names. */
-export function applyDhcpChoice(services: readonly ServiceInstance[], site: SiteTable, log: Log): ServiceInstance[] {
+/** The same services, each with the server that xCAT's site table selects for it. */
+export function withChosenUnits(services: readonly ServiceInstance[], site: SiteTable, log: Log): ServiceInstance[] {
   return services.map((service) => {
-    if (service.name !== 'dhcpd') return service;
-    const { backend, note } = chooseDhcp(site.dhcpBackend);
-    if (note) log.warning(note);
-    return { name: service.name, units: dhcpUnits(backend) };
+    const chosen = catalogue[service.name].chosenUnits?.(site);
+    if (chosen?.note) log.warning(chosen.note);
+    return chosen ? { name: service.name, units: chosen.units } : service;
   });
 }
 

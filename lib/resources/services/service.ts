@@ -14,7 +14,7 @@ import { unitProgram } from './packages';
 
 /**
  * Describes one service of the management node, listed by name in the catalogue. The code that chooses, starts, monitors and stops services
- * is common to all of them.
+ * is common to all of them. Steps that only a start or a stop needs are in actions/own-steps.ts.
  */
 export interface Service {
   /**
@@ -34,6 +34,8 @@ export interface Service {
   readonly units: () => string[];
   /** Returns the possible names of its main unit on a distribution, by default this node's. */
   readonly candidates: (on?: Distribution) => readonly string[];
+  /** Where several servers can provide it: returns the units of the one that the site table selects, and any warning about that choice. */
+  readonly chosenUnits?: (site: SiteTable) => { readonly units: string[]; readonly note?: string | undefined };
   /** Ports that it holds when it is up; of each list, one is enough. */
   readonly tcp?: readonly number[];
   readonly udp?: readonly number[];
@@ -47,6 +49,17 @@ export interface Service {
   readonly hooks?: (unit: UnitDefinition) => readonly string[];
   /** A DHCP offer sends nodes to it: it starts before the DHCP server and stops after it. It has no `data`. */
   readonly servesBootFiles?: boolean;
+  /** It sends nodes to the services that have `servesBootFiles`. */
+  readonly offersBootFiles?: boolean;
+  /** It answers for site.domain. The services that have `needsNames` start after it. */
+  readonly resolvesNames?: boolean;
+  readonly needsNames?: boolean;
+  /** Its clients lose their state unless it is up when the start ends. So a start waits for it in full, even if it is not critical. */
+  readonly isAwaitedInFull?: boolean;
+  /** It may also serve the host's own clients, and then runs again after a stop. */
+  readonly mayServeHost?: boolean;
+  /** A request would block it on hung storage, perhaps unkillably, and its stop would then fail. So the storage is tested first. */
+  readonly hangsWithStorage?: boolean;
   /** Without the cluster, xcatd provides it. It is therefore never required of a node, and not left running by a removal. */
   readonly replacesXcatdBuiltin?: boolean;
   /** How long each of its units may take to stop before it is killed, ms. The default is 20 s. */
@@ -67,6 +80,12 @@ export interface Service {
   readonly companionUnits?: () => string[];
   /** Runs after its unit has started. */
   readonly afterStart?: (deadline: Deadline, site: SiteTable) => Promise<void>;
+  /** Adapts it to the site table and the node's addresses, if it runs: after xcatd's start, and at each healthy deep monitor. */
+  readonly update?: (site: SiteTable, deadline: Deadline) => Promise<void>;
+  /** Whether xcatd runs a server of its own in its place now. */
+  readonly isRunByXcatd?: () => boolean;
+  /** Asks it when it last read its configuration. Returns the latest time that it may mean, in ms, or NaN. */
+  readonly loadedAt?: (deadline: Deadline) => Promise<number>;
   /** Returns the units that must not run beside it: they would hold its ports, or xCAT would refuse to configure it. */
   readonly rivals?: () => string[];
   /** Replaces the usual check of its units' processes and ports. `tftp` is as in StartedState. */

@@ -39,6 +39,8 @@ export const tftp: Service = {
   servesBootFiles: true,
   replacesXcatdBuiltin: true,
   prepare,
+  update: updateTftp,
+  isRunByXcatd: xcatdRunsTftp,
   problem: lostServer,
   ask: async (site) => formerOptions(site),
 };

@@ -5,7 +5,7 @@ import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { unitProcesses } from '../../../lib/host/programs/unit-processes';
 import { recordStall } from '../../../lib/host/stall';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { finishTransfers } from '../../../lib/resources/services/actions/finish-transfers';
+import { ownSteps } from '../../../lib/resources/services/actions/own-steps';
 import { machine, type Program, storageTools } from './machine';
 
 const units = {
@@ -62,7 +62,7 @@ async function seconds(work: () => Promise<unknown>): Promise<number> {
 }
 
 const finish = (name: 'http' | 'tftp', unit: string, site = {}) =>
-  seconds(() => finishTransfers({ name, units: [unit] }, site, Deadline.in(60_000)));
+  seconds(() => ownSteps[name].finishTransfers({ name, units: [unit] }, site, Deadline.in(60_000)));
 
 test('the web server stops listening, and is waited for until the kernel has sent everything', async (t) => {
   const { signals, forkWorker } = await node(t, 'apache2');

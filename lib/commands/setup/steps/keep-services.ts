@@ -18,7 +18,7 @@ import { kea } from '../../../resources/services/dhcp/kea';
 import { correctDnsConfiguration } from '../../../resources/services/dns/addresses';
 import { updateVipRecords } from '../../../resources/services/dns/vip-records';
 import { makeExportsPermanent } from '../../../resources/services/nfs/exports';
-import { applyDhcpChoice, chooseServices, type ServiceInstance } from '../../../resources/services/selection';
+import { chooseServices, type ServiceInstance, withChosenUnits } from '../../../resources/services/selection';
 import { dataSetInUse } from '../../../xcat/attached-data';
 import { readSite, type SiteTable } from '../../../xcat/client';
 import { unitNames } from '../../../xcat/distribution';
@@ -67,7 +67,7 @@ export const keepServicesRunningStep: RemovalStep = {
     const recordedServices = lastCopyProgress(context.set)?.services;
     const asked = { names: (recordedServices ?? serviceNames).filter(needsOwnPackage), areRequired: false };
     const chosen = await chooseServices(asked, savedState, deadline);
-    for (const service of applyDhcpChoice(chosen, site, log).filter(isNonXcatd)) {
+    for (const service of withChosenUnits(chosen, site, log).filter(isNonXcatd)) {
       if (recordedServices === undefined && !ranBefore(service, context)) continue;
       const warnOfService = asWarning(log, `${service.name} may not be fully configured`);
       await startStandalone(service, site, work, deadline).catch(warnOfService);

@@ -13,32 +13,55 @@ import type { ServiceInstance } from '../selection';
 
 const graceMs = 2000;
 
-/** Lets the TFTP or the web server finish its transfers, unless it hangs. It still has to be stopped afterwards. Throws system errors. */
-export async function finishTransfers(
-  { name, units: [unit = ''] }: ServiceInstance,
+/** Throws system errors. */
+export async function finishTftpTransfers(
+  service: ServiceInstance,
+  _site: SiteTable,
+  deadline: Deadline,
+): Promise<void> {
+  const server = runningServer(service);
+  // in.tftpd has a child for each transfer, which ignores the signal.
+  if (server && server.workers().length > 0)
+    await stopGracefully(server, 'SIGTERM', () => server.workers().length > 0, deadline);
+}
+
+/** Throws system errors. */
+export async function finishHttpTransfers(
+  service: ServiceInstance,
   { httpPort = usualPort }: SiteTable,
   deadline: Deadline,
 ): Promise<void> {
-  const listeners = topLevelPids(unitProcesses(unit));
-  if (listeners.length === 0 || hasStalled(name)) return;
-  const workers = (): number[] => unitProcesses(unit).filter((pid) => !listeners.includes(pid) && !hasEnded(pid));
-
-  const stopGracefully = async (signal: NodeJS.Signals, isBusy: () => boolean): Promise<void> => {
-    signalProcesses(listeners, signal, `${name} gets up to ${graceMs / 1000} s to finish its transfers`);
-    const hasFinished = await waitUntil(() => !isBusy(), deadline.within(graceMs), 50);
-    // Apache's workers now ignore SIGTERM, so one with a request on another port would delay the stop by 9 s.
-    const reason = hasFinished
-      ? 'has finished its transfers, and is stopping'
-      : 'has not finished its transfers in time';
-    signalProcesses(workers(), 'SIGKILL', `${name} ${reason}`);
-  };
-
-  // in.tftpd has a child for each transfer, which ignores the signal.
-  if (name === 'tftp' && workers().length > 0) await stopGracefully('SIGTERM', () => workers().length > 0);
-
+  const server = runningServer(service);
   // A connection without data is idle. The kernel may still be sending a file that Apache has finished with.
-  if (name === 'http' && connectionsAtPort(httpPort).some(({ hasData }) => hasData)) {
-    const isBusy = (): boolean => connectionsAtPort(httpPort).some(({ hasData, hasProcess }) => hasData || hasProcess);
-    await stopGracefully('SIGWINCH', isBusy);
-  }
+  if (!server || !connectionsAtPort(httpPort).some(({ hasData }) => hasData)) return;
+  const isBusy = (): boolean => connectionsAtPort(httpPort).some(({ hasData, hasProcess }) => hasData || hasProcess);
+  await stopGracefully(server, 'SIGWINCH', isBusy, deadline);
+}
+
+interface Server {
+  readonly name: string;
+  readonly listeners: readonly number[];
+  readonly workers: () => number[];
+}
+
+/** Undefined if it does not run, or hangs. */
+function runningServer({ name, units: [unit = ''] }: ServiceInstance): Server | undefined {
+  const listeners = topLevelPids(unitProcesses(unit));
+  if (listeners.length === 0 || hasStalled(name)) return undefined;
+  const workers = (): number[] => unitProcesses(unit).filter((pid) => !listeners.includes(pid) && !hasEnded(pid));
+  return { name, listeners, workers };
+}
+
+/** The unit still has to be stopped afterwards. */
+async function stopGracefully(
+  { name, listeners, workers }: Server,
+  signal: NodeJS.Signals,
+  isBusy: () => boolean,
+  deadline: Deadline,
+): Promise<void> {
+  signalProcesses(listeners, signal, `${name} gets up to ${graceMs / 1000} s to finish its transfers`);
+  const hasFinished = await waitUntil(() => !isBusy(), deadline.within(graceMs), 50);
+  // Apache's workers now ignore SIGTERM, so one with a request on another port would delay the stop by 9 s.
+  const reason = hasFinished ? 'has finished its transfers, and is stopping' : 'has not finished its transfers in time';
+  signalProcesses(workers(), 'SIGKILL', `${name} ${reason}`);
 }

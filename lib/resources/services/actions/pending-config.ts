@@ -9,7 +9,7 @@ import { catalogue, type ServiceName } from '../catalogue';
 import { backUpConfiguration } from '../data/directories';
 import { markConfigured } from '../data/record';
 import { restoreServiceData } from '../data/restore';
-import { applyDhcpChoice, type ServiceInstance } from '../selection';
+import { type ServiceInstance, toServiceNames, withChosenUnits } from '../selection';
 import { recordStarted, type StartedState, startedState, updateStartedState } from '../started-services';
 import { generateAndStart, isNonXcatd, type NonXcatdService, startService } from './start-service';
 import type { RetryContext } from './with-retries';
@@ -96,13 +96,15 @@ async function backUp(
   }
 }
 
-/** Switches to the DHCP server that the site table selects, if the saved settings named the other, and schedules its configuration. */
-export function switchDhcpBackend(site: SiteTable, log: Log): void {
+/** Switches to the servers that the site table selects, where the saved settings named others, and schedules their configuration. */
+export function switchToChosenUnits(site: SiteTable, log: Log): void {
   for (const resource of startedState.resources()) {
     updateStartedState(resource, ({ services, pendingConfig = [] }) => {
-      const chosen = applyDhcpChoice(services, site, log);
-      const isOther = chosen.some(({ units }, index) => units[0] !== services[index]?.units[0]);
-      return isOther ? { services: chosen, pendingConfig: [...new Set<ServiceName>([...pendingConfig, 'dhcpd'])] } : {};
+      const chosen = withChosenUnits(services, site, log);
+      const switched = toServiceNames(chosen.filter(({ units }, index) => units[0] !== services[index]?.units[0]));
+      return switched.length > 0
+        ? { services: chosen, pendingConfig: [...new Set([...pendingConfig, ...switched])] }
+        : {};
     });
   }
 }

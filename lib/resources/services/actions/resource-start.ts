@@ -18,19 +18,14 @@ import { startClientTracking } from '../clients/client-tracker-unit';
 import { isConsoleServer, saveConsoleServer } from '../consoles';
 import { restoreServiceData } from '../data/restore';
 import { startWatching } from '../data/watched-files';
-import { storeNicsInTables } from '../dhcp/adopt-interfaces';
 import { reportEditBackups } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
-import { cacheDiagnosis, clearDiagnoses, hasUnfinishedStart } from '../faults/diagnosis-cache';
+import { cacheDiagnosis, clearDiagnoses } from '../faults/diagnosis-cache';
 import { sharedFault } from '../faults/shared-fault';
-import { nfsRuns } from '../nfs/service';
-import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
-import { restoreTimeConfig, skipTimeConfig } from '../ntp/time-config';
 import { updateBeforeXcatd } from '../packaged-files/schedule';
 import { saveAndReportServices } from '../required/reports';
 import { missingAtStart, missingServicesText, readServiceRecord } from '../required/required-services';
 import {
-  applyDhcpChoice,
   chooseServices,
   isNetworkService,
   type RequestedServices,
@@ -39,6 +34,7 @@ import {
   servicesForAction,
   toServiceNames,
   unitsToDisable,
+  withChosenUnits,
 } from '../selection';
 import {
   cachedSite,
@@ -48,19 +44,19 @@ import {
   startedState,
   updateStartedState,
 } from '../started-services';
-import { updateTftp } from '../tftp';
 import { ownedUnits } from '../unit-settings';
 import { type DatabaseQuestions, isXcatdUp, xcatdRunsTftp, xcatdStopTimeoutMs } from '../xcatd/service';
 import { adoptOrStopDaemons } from './adoption';
 import { installHostFiles, startWithArrivedCode } from './host-files';
 import { restoreNamesAndKeys } from './names-and-keys';
-import { cancelGeneration, generateConfigurations, markOutdated, switchDhcpBackend } from './pending-config';
+import { allOwnSteps, ownSteps } from './own-steps';
+import { cancelGeneration, generateConfigurations, markOutdated, switchToChosenUnits } from './pending-config';
 import { saveSuccessfulStart } from './review-config';
 import { type StartContext, startOrFallBack, tolerateFailedStart } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
 import { stopService } from './stop-service';
-import { isUnfinishedStart, unfinishedStartProblem } from './unfinished-start';
+import { isUnfinishedStart, leaveToMonitor } from './unfinished-start';
 import { retryContext } from './with-retries';
 
 // The steps of a start of xcat-services. start-service.ts has the start of a single service.
@@ -115,10 +111,14 @@ export async function prepareStart(
   const states = [earlierState ?? [], startedState.all(instance)].flat();
   // First, because a running console server is preferred, and a stop saves the files of any recorded service that runs.
   const adopted = await adoptOrStopDaemons(ownNames, states, savedState, context);
-  const nfsState = await prepareNfs(asked, options.except ?? [], earlierState, savedState, context);
+  const ownFields: Partial<StartedState> = {};
+  for (const { beforeChoice } of allOwnSteps)
+    Object.assign(ownFields, await beforeChoice?.(asked, options.except ?? [], earlierState, savedState, context));
   const chosen = await chooseServices({ ...asked, names }, savedState, deadline);
   const own = chosen.filter(({ name }) => ownNames.includes(name));
-  const services = site.master === '' ? own : applyDhcpChoice(own, site, log);
+  const services = site.master === '' ? own : withChosenUnits(own, site, log);
+  for (const { afterChoice } of allOwnSteps)
+    Object.assign(ownFields, await afterChoice?.(services, earlierState, deadline));
   const state: StartedState = {
     node: context.node,
     asked,
@@ -130,9 +130,8 @@ export async function prepareStart(
     pendingConfig: [],
     attachedDirectories: earlierState?.attachedDirectories ?? [],
     unshared: adopted.filter((name) => states.some(({ unshared }) => unshared.includes(name))),
-    nfsRanBefore:
-      earlierState?.nfsRanBefore ?? (services.some(({ name }) => name === 'nfs') && (await nfsRuns(deadline))),
-    ...nfsState,
+    nfsRanBefore: false,
+    ...ownFields,
     hostsRestored: earlierState?.hostsRestored ?? false,
     tftp: false,
     listeners: [],
@@ -179,41 +178,17 @@ export async function startServices(startup: Startup): Promise<boolean> {
   const unconfigured = pending.then((names) => startAll(others.filter(isNetworkService), names, startup, bootFiles));
   const results = await Promise.allSettled([
     bootServersUp,
-    startWithoutNfs(state, asked, context),
+    ...allOwnSteps.map(({ besideStarts }) => besideStarts?.(state, asked, context)),
     unconfigured,
     // It resets the previous node's connections, whose clients then find the web server up.
     startup.savedState && bootFiles.then(() => startClientTracking(asked, context)),
     hasXcatd(startup) ? startXcatdAndConsoles(pending, startup) : undefined,
   ]);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
-  await followTimeConfig(startup);
+  if (startup.savedState)
+    for (const service of state.services)
+      await ownSteps[service.name]?.afterStarts?.(service, startup.savedState, context);
   return (await pending).length + (await unconfigured).length > 0;
-}
-
-/** Last, because DNS and DHCP must not wait for a restart of the time service. The node keeps the time without it. */
-async function followTimeConfig({ state, savedState, context }: Startup): Promise<void> {
-  const { instance, deadline, log } = context;
-  const ntp = state.services.find(({ name }) => name === 'ntp');
-  if (!savedState || !ntp) return;
-  try {
-    if (!hasUnfinishedStart(instance, 'ntp')) await restoreTimeConfig(savedState, log);
-    else if (await skipTimeConfig(savedState)) reportMissingTimeConfig(context);
-  } catch (error) {
-    log.warning(`the configuration of makentp was not installed: ${errorText(error)}`);
-    const problem = await unfinishedStartProblem(ntp, deadline);
-    if (problem) leaveToMonitor(ntp, problem, context);
-  }
-}
-
-/** Compute nodes get no time without that configuration, so the resource stays degraded after the service has come up. */
-function reportMissingTimeConfig({ instance }: ActionContext): void {
-  const warning = `the configuration of makentp, because ntp started late; restart ${instance}`;
-  updateStartedState(instance, ({ restoreWarnings = [] }) => ({ restoreWarnings: [...restoreWarnings, warning] }));
-}
-
-/** Records an unfinished start. The monitors report it until the service is up, and the deep one repeats it if systemd gives up. */
-function leaveToMonitor({ name }: ServiceInstance, { id, message }: Problem, { instance }: ActionContext): void {
-  cacheDiagnosis(instance, name, { down: { id, message } });
 }
 
 /** `bootFiles` is what DHCP waits for: a server that fails or hangs does not hold it back. */
@@ -253,17 +228,12 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
   if (!hasXcatd(startup) && !(isConfigPending && isXcatdUp(startup.site))) return;
   // Another resource may have just started xcatd, and not read its site table yet.
   const { site, hasWrongMaster } = cachedSite() ?? (await cacheSiteTable(await readWorkingSite(deadline), context));
-  switchDhcpBackend(site, log);
+  switchToChosenUnits(site, log);
   if (options.regenerate === 'never' || hasWrongMaster || startup.failed.has('xcatd')) {
     await startOnExistingConfig({ ...startup, site });
     return;
   }
-  if (savedState) {
-    const regeneratesDhcp = startedState.all().some((resource) => resource.pendingConfig?.includes('dhcpd'));
-    await storeNicsInTables(savedState, regeneratesDhcp, context).catch(
-      asWarning(log, "xCAT's tables may not name this node's interfaces"),
-    );
-  }
+  if (savedState) await Promise.all(allOwnSteps.map(({ beforeGeneration }) => beforeGeneration?.(savedState, context)));
   const made = await generateConfigurations(site, savedState, retry);
   for (const [name, problem] of made) {
     if (problem === undefined) continue;
@@ -344,8 +314,8 @@ async function restoreAll(
 }
 
 /**
- * Starts in parallel the services that need no new configuration: DHCP once `bootFiles` are served, and NFS after DNS. Returns those that
- * have lost their configuration, and now wait for a new one.
+ * Starts in parallel the services that need no new configuration, each once the boot files or the names are served if it needs them.
+ * Returns those that have lost their configuration, and now wait for a new one.
  */
 async function startAll(
   services: readonly NonXcatdService[],
@@ -354,13 +324,13 @@ async function startAll(
   bootFiles?: Promise<unknown>,
 ): Promise<ServiceName[]> {
   const ready = services.filter(({ name }) => !pendingConfig.includes(name));
-  const dns = ready.find(({ name }) => name === 'named');
-  const named = Promise.resolve(dns && startOne(dns, startup));
+  const dns = ready.find(({ name }) => catalogue[name].resolvesNames);
+  const dnsStart = Promise.resolve(dns && startOne(dns, startup));
   const start = async (service: NonXcatdService) => {
-    if (service.name === 'dhcpd') await bootFiles;
-    // NFS would refuse clients whose names it cannot resolve.
-    if (service.name === 'nfs') await raceTimeout(named, otherServiceMs, undefined);
-    return service === dns ? named : startOne(service, startup);
+    const { offersBootFiles, needsNames } = catalogue[service.name];
+    if (offersBootFiles) await bootFiles;
+    if (needsNames) await raceTimeout(dnsStart, otherServiceMs, undefined);
+    return service === dns ? dnsStart : startOne(service, startup);
   };
   const results = await Promise.all(ready.map(start));
   return toServiceNames(ready.filter((_service, index) => results[index] === 'lost'));
@@ -377,11 +347,8 @@ async function startOne(service: NonXcatdService, startup: Startup): Promise<'lo
       ? startOrFallBack(service, { ...startup, retry })
       : startService(service, site, 'asItIs', retry);
   try {
-    recordStarted(
-      instance,
-      name,
-      await (name === 'nfs' ? takeOverNfs(service, state, savedState, context, start) : start()),
-    );
+    const ownStart = ownSteps[name]?.start;
+    recordStarted(instance, name, await (ownStart ? ownStart(service, state, savedState, context, start) : start()));
   } catch (error) {
     const current = await readConfiguration(service, site, deadline).catch(() => undefined);
     if ((current?.isLost || current?.lacksOwnZone) && options.regenerate !== 'never') {
@@ -467,7 +434,7 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   const { site } = await cacheSiteTable(reportedSite, context);
   updateStartedState(instance, () => ({ databaseHost }));
   if (savedState) await saveSite(site, savedState);
-  await updateTftp(site, deadline).catch(asWarning(log));
+  for (const { update } of Object.values(catalogue)) await update?.(site, deadline).catch(asWarning(log));
   // If makehosts lacked the database, the start of xcatd has waited for it.
   const { key, names } = await restoreNamesAndKeys(site, makehosts, savedState, context, firstTry);
   updateStartedState(instance, ({ restoreWarnings = [] }) => ({

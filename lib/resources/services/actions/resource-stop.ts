@@ -9,7 +9,7 @@ import { saveHostsEntries } from '../../saved-state/saved-hosts';
 import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import { suppressPortRefusals } from '../../vip/packet-rules';
 import { vipState } from '../../vip/state';
-import { catalogue, conflictingUnits, type ServiceName } from '../catalogue';
+import { catalogue, conflictingUnits, type ServiceName, serviceNames } from '../catalogue';
 import { stopClientTracking } from '../clients/client-tracker-unit';
 import { detachServiceData, pathsNotUsedBy, saveServiceDirectories } from '../data/directories';
 import { hostDirectoriesInUse } from '../data/host-data';
@@ -17,7 +17,6 @@ import { savedFiles, saveStateFiles } from '../data/saved-files';
 import { stopWatching } from '../data/watched-files';
 import { clearDiagnoses } from '../faults/diagnosis-cache';
 import { keepDisabled } from '../monitor/side-effects';
-import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
 import { lastServiceReport } from '../required/reports';
 import {
   type RequestedServices,
@@ -29,7 +28,7 @@ import {
 } from '../selection';
 import { forgetSite, readStartedState, type StartedState, startedState, updateStartedState } from '../started-services';
 import { requestsText, runningRequests } from '../xcatd/requests';
-import { finishTransfers } from './finish-transfers';
+import { allOwnSteps, ownSteps } from './own-steps';
 import { restartedServices, stopService } from './stop-service';
 import { type RetryContext, retryContext, runWithRetries } from './with-retries';
 
@@ -65,7 +64,7 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   const saving = deadline.reserving(Math.min(90_000, deadline.remaining() / 3));
   const savedState = storageAnswers ? await openSavedState(context.node, saving).catch(() => undefined) : undefined;
   if (state?.hostsRestored) await saveBeforeStop(state, savedState, log);
-  await saveExportsBeforeStop(savedState, { ...context, deadline: saving });
+  for (const { beforeStop } of allOwnSteps) await beforeStop?.(savedState, { ...context, deadline: saving });
   startedState.leave(instance);
   const started = state?.services ?? [];
   const ofOtherResources = startedState.all().flatMap((other) => other.services);
@@ -99,10 +98,12 @@ export async function stopServices(shutdown: Shutdown, isDatabaseLost: () => Pro
   const { context, retry, state, savedState, storageAnswers, asked, xcatd, others } = shutdown;
   const stopAll = async (services: readonly ServiceInstance[], how = retry) => {
     const stopOne = async (one: ServiceInstance) => {
-      if (one.name === 'nfs')
-        return runWithRetries('stop', 'nfs', () => handOverNfs(one, state, savedState, context), how);
-      if (state && storageAnswers && catalogue[one.name].servesBootFiles)
-        await finishTransfers(one, state.site, how.deadline).catch(asWarning(context.log, 'transfers may be cut off'));
+      const { stop, finishTransfers } = ownSteps[one.name] ?? {};
+      if (stop) return runWithRetries('stop', one.name, () => stop(one, state, savedState, context), how);
+      if (state && storageAnswers)
+        await finishTransfers?.(one, state.site, how.deadline).catch(
+          asWarning(context.log, 'transfers may be cut off'),
+        );
       return stopService(one, how);
     };
     const results = await Promise.allSettled(services.map(stopOne));
@@ -110,7 +111,7 @@ export async function stopServices(shutdown: Shutdown, isDatabaseLost: () => Pro
   };
   const stopOthers = async () => {
     // DHCP first, so that no node gets an offer for a boot file that is no longer served. Dead storage serves none anyway.
-    const first = others.filter(({ name }) => name === 'dhcpd' && storageAnswers);
+    const first = others.filter(({ name }) => catalogue[name].offersBootFiles && storageAnswers);
     const rest = others.filter((service) => !first.includes(service));
     const failures = await stopAll(first);
     const [more] = await Promise.all([stopAll(rest), stopClientTracking(state?.asked ?? asked, context)]);
@@ -135,7 +136,6 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   const { deadline, log, instance } = context;
   const warn = asWarning(log, 'not everything was cleaned up');
   const { attachedDirectories: attached = [], idle = [] } = state ?? {};
-  const servesTime = ({ services }: StartedState) => toServiceNames(services).includes('ntp');
   const restoreOwnFiles = async (service: ServiceName, savedHosts?: readonly string[]) => {
     for (const { restoreOwn } of savedFiles)
       if (restoreOwn?.after === service) await restoreOwn.run({ deadline, log, savedHosts }).catch(warn);
@@ -144,15 +144,16 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   const savedLines =
     savedState && state?.hostsRestored ? await saveHostsEntries(state.site, savedState).catch(warn) : undefined;
   if (savedState && state) {
-    // The time service is never stopped, so it is not among the active ones.
-    const ran = [...toServiceNames(active), ...idle, ...(servesTime(state) ? (['ntp'] as const) : [])];
+    // A service that every node needs is never stopped, so it is not among the active ones.
+    const ran = [...toServiceNames(active), ...idle, ...toServiceNames(state.services).filter(isNeededByNode)];
     const services = ran.filter((name) => hostDirectoriesInUse(name, [state, ...startedState.all()]).length === 0);
     await saveStateFiles('stopped', { site: state.site, services, savedState }).catch(warn);
     await saveServiceDirectories(active, state, savedState, log).catch(warn);
   }
-  if (!startedState.all().some(servesTime)) await restoreOwnFiles('ntp');
   // xcat-network may have taken over services that this resource started.
   const staying = startedState.all().flatMap(({ services }) => services);
+  for (const name of serviceNames.filter(isNeededByNode))
+    if (!toServiceNames(staying).includes(name)) await restoreOwnFiles(name);
   await detachServiceData(others, pathsNotUsedBy(staying, attached), dataSetInUse()?.directory, deadline, log);
   // Disabling reloads systemd, which can hang on dead storage (see releaseUnits).
   if (state && storageAnswers) await keepDisabled(state.services, deadline.within(15_000), log);
@@ -169,6 +170,10 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   clearDiagnoses(instance);
   lastServiceReport.forget(instance);
   startedState.forget(instance);
+}
+
+function isNeededByNode(name: ServiceName): boolean {
+  return catalogue[name].supervisor === 'node';
 }
 
 /** A stop that is repeated must not save the node's own names and keys, which are about to return. Throws system errors. */

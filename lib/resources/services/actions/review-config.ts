@@ -187,12 +187,8 @@ async function lastLoad(
   // xcatha itself reloads conserver after a change, and xCAT restarts goconserver.
   if (catalogue[name].family === 'consoles') return 'loaded';
   const limits = { deadline, timeoutMs: 3000 };
-  // A site may have named log to files.
-  if (name === 'named') {
-    const [, time = ''] = /^last configured: (.*)/m.exec((await run('rndc', ['status'], limits)).stdout) ?? [];
-    // The time is cut to whole seconds.
-    if (Date.parse(time) + 1000 > current.changedAt) return 'loaded';
-  }
+  const loadedAt = await catalogue[name].loadedAt?.(deadline);
+  if (loadedAt !== undefined && loadedAt > current.changedAt) return 'loaded';
   const since = (Math.max(current.changedAt, Date.now() - searchedMs) / 1000).toFixed(3);
   const search = [`--unit=${unitName(unit)}`, `--since=@${since}`, `--grep=${pattern}`, '--output=cat', '--no-pager'];
   const journal = (await run('journalctl', search, limits)).stdout.split('\n');

@@ -80,13 +80,13 @@ async function speedUpXcatd(isStopped: Promise<void>): Promise<void> {
 
 /**
  * Returns the services that are running again. An xCAT command from a killed start or an administrator continues inside xcatd until xcatd
- * exits, and ends by restarting its service. NFS is excluded, because it keeps running if it ran before.
+ * exits, and ends by restarting its service.
  */
 export async function restartedServices(
   services: readonly ServiceInstance[],
   deadline: Deadline,
 ): Promise<ServiceInstance[]> {
-  const own = services.filter(({ name }) => name !== 'nfs');
+  const own = services.filter(({ name }) => !catalogue[name].mayServeHost);
   const restless = await notStoppedUnits([...new Set(own.flatMap(({ units }) => units))], deadline);
   return own.filter(({ units }) => units.some((unit) => restless.includes(unit)));
 }

@@ -3,9 +3,12 @@ import { unitName } from '../../../host/programs/unit-files';
 import { unitProcesses } from '../../../host/programs/unit-processes';
 import { stallTimeoutMs } from '../../../host/stall';
 import { isAwaitingStorage } from '../../../host/storage/delays';
+import type { ActionContext } from '../../../ocf/agent';
 import { type Deadline, raceTimeout } from '../../../ocf/deadline';
 import { Failure, type Problem } from '../../../ocf/failure';
 import { hasStuckStorageRequest } from '../../../xcat/attached-data';
+import { catalogue } from '../catalogue';
+import { cacheDiagnosis } from '../faults/diagnosis-cache';
 import type { ServiceInstance } from '../selection';
 
 // A service that is not critical must not hold up a takeover: on a busy host, Pacemaker starts the database and xcatd only after
@@ -17,8 +20,7 @@ const pending = Symbol();
 
 /** How long a start waits for a service that is not critical. */
 export function shortWaitMs({ name }: ServiceInstance): number {
-  // NFS clients are told to reclaim their locks when the wait ends, and may lose them if the server is not up by then.
-  if (name === 'nfs') return stallTimeoutMs();
+  if (catalogue[name].isAwaitedInFull) return stallTimeoutMs();
   return Math.min(shortWaitSeconds * 1000, stallTimeoutMs());
 }
 
@@ -49,6 +51,11 @@ export async function awaitStartBriefly<T>(
 /** Whether awaitStartBriefly has given up with this error. */
 export function isUnfinishedStart(error: unknown): error is Failure {
   return error instanceof Failure && error.id === 'service-waits';
+}
+
+/** Records an unfinished start. The monitors report it until the service is up, and the deep one repeats it if systemd gives up. */
+export function leaveToMonitor({ name }: ServiceInstance, { id, message }: Problem, { instance }: ActionContext): void {
+  cacheDiagnosis(instance, name, { down: { id, message } });
 }
 
 /**

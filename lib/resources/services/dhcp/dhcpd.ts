@@ -27,6 +27,11 @@ export const dhcpd: Service = {
   supervisor: 'systemd',
   critical: true,
   udp: [67],
+  offersBootFiles: true,
+  chosenUnits: ({ dhcpBackend }) => {
+    const { backend, note } = chooseDhcp(dhcpBackend);
+    return { units: dhcpUnits(backend), note };
+  },
   settings: (unit) => (wrapsInitScript(unit) ? initScriptSettings : []),
   hooks: serverHooks,
   data: {

@@ -30,6 +30,8 @@ export const named: Service = {
   critical: true,
   tcp: [53],
   udp: [53],
+  resolvesNames: true,
+  loadedAt,
   // With the `-` prefix, named starts even if the correction fails.
   hooks: () => [`ExecStartPre=-${hookCommand('dns')}`],
   data: {
@@ -116,4 +118,11 @@ async function forwardingProblem(master: string, domain: string, deadline: Deadl
   }
   const message = `named runs, but does not serve ${domain}, which site.domain names`;
   return new Failure('site-changed', message).withDetails({ symptom: 'no-zone' });
+}
+
+/** A site may have named log to files, so the journal need not show a reload. */
+async function loadedAt(deadline: Deadline): Promise<number> {
+  const { stdout } = await run('rndc', ['status'], { deadline, timeoutMs: 3000 });
+  // The time is cut to whole seconds.
+  return Date.parse(/^last configured: (.*)/m.exec(stdout)?.[1] ?? '') + 1000;
 }

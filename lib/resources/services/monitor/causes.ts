@@ -46,8 +46,9 @@ export async function investigateCause(
   if (!problem) return symptoms;
   const investigation: Investigation = { symptoms, problem, since, expectedState, database, context };
 
-  // named may be waiting for its forwarders because it was asked for a former site.domain.
-  const mayBeSiteChange = problem.id === 'site-changed' || (name === 'named' && problem.id === 'service-waits');
+  // A name server may be waiting for its forwarders because it was asked for a former site.domain.
+  const mayBeSiteChange =
+    problem.id === 'site-changed' || (catalogue[name].resolvesNames && problem.id === 'service-waits');
   if (mayBeSiteChange && (await adoptSiteChanges(investigation))) return markChanged(investigation);
   if (hasKnownCause(symptoms)) return symptoms;
 

@@ -8,7 +8,7 @@ import { isConsoleServer } from '../consoles';
 import type { ConfigReview } from '../faults/configuration';
 import { type RequestedServices, type ServiceInstance, toServiceNames } from '../selection';
 import { isAnyStartRunning, latestSite, type StartedState } from '../started-services';
-import { type DatabaseQuestions, isXcatdUp, portOwnerText, xcatdRunsTftp } from '../xcatd/service';
+import { type DatabaseQuestions, isXcatdUp, portOwnerText } from '../xcatd/service';
 import { diagnoseService, type ServiceFacts } from './diagnosis';
 
 // What a monitor expects, and what /proc shows of it.
@@ -80,7 +80,7 @@ export function watchedServices(state: StartedState): WatchedService[] {
     .filter(({ name, units }) => units.length > 0 && catalogue[name].idleReason?.() === undefined)
     .filter((service) => !serviceProblem(service, { site, tftp }, listeningPorts()));
   const isLeftToXcatd = ({ name, units }: ServiceInstance) =>
-    name === 'tftp' && units.flatMap(unitProcesses).length === 0 && xcatdRunsTftp();
+    units.flatMap(unitProcesses).length === 0 && catalogue[name].isRunByXcatd?.();
   return [...services, ...woken].filter((one) => !catalogue[one.name].externalReason?.(site) && !isLeftToXcatd(one));
 }
 

@@ -6,7 +6,7 @@ import { Failure } from '../../../ocf/failure';
 import type { SiteTable } from '../../../xcat/client';
 import { configurationDirectory } from '../../../xcat/layout';
 import { reviewConfiguration } from '../actions/review-config';
-import { type ServiceName, sendHealthRequest } from '../catalogue';
+import { catalogue, type ServiceName, sendHealthRequest } from '../catalogue';
 import { type ServiceInstance, toServiceNames } from '../selection';
 import { uncheckedService } from '../service';
 import { queryXcatdHealth } from '../xcatd/health-check';
@@ -36,10 +36,10 @@ export function healthRequestSender(
 ): RequestSender {
   const names = toServiceNames(expected().services);
   const patience = deadline.reserving(Math.min(briefMs, deadline.remaining() / 4));
-  // On hung storage the web server would block, perhaps unkillably, and the stop would fail.
-  const storage = names.includes('http') ? storageProblem(deadline) : undefined;
+  const vulnerable = names.find((name) => catalogue[name].hangsWithStorage);
+  const storage = vulnerable && storageProblem(deadline);
   // Only one service reports a problem of the storage, so that the exit reason names it once.
-  const storageReporter = names.includes('xcatd') ? 'xcatd' : 'http';
+  const storageReporter = names.includes('xcatd') ? 'xcatd' : vulnerable;
   const send = async (name: ServiceName, expectedState: MonitoredState): Promise<Answer> => {
     const stalled = await storage;
     if (stalled) return { request: name === storageReporter ? stalled : 'skipped' };

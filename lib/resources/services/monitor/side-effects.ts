@@ -20,14 +20,12 @@ import { catalogue } from '../catalogue';
 import { serviceSharedPaths } from '../data/directories';
 import { markConfigured } from '../data/record';
 import { hasUnsavedFiles, updateWatches } from '../data/watched-files';
-import { chooseDhcp, dhcpUnits } from '../dhcp/dhcpd';
 import { reportEditBackups, saveAcceptedConfig } from '../faults/accepted-config';
 import { isGeneratorRunning } from '../faults/configuration';
 import { cacheDiagnosis, diagnosesOf } from '../faults/diagnosis-cache';
 import { saveAndReportServices } from '../required/reports';
 import { type ServiceInstance, toServiceNames, unitsToDisable } from '../selection';
 import { readStartedState, recordStarted, type StartedState, saveRefreshedSite } from '../started-services';
-import { updateTftp } from '../tftp';
 import { unitsToManage } from '../unit-settings';
 import { isXcatdStarting, isXcatdUp, xcatdProcesses } from '../xcatd/service';
 import { siteFault } from '../xcatd/site-faults';
@@ -151,8 +149,9 @@ async function maintainUnits(
 ): Promise<void> {
   const names = toServiceNames(services);
   await keepDisabled(services, deadline, log);
-  // As on a single host, new TFTP options wait for a start of xcatd.
-  if (names.includes('tftp')) await updateTftp(site, deadline).catch(asWarning(log, 'tftp was not updated'));
+  // This is the site table of the start: as on a single host, new options wait for a start of xcatd.
+  for (const name of names)
+    await catalogue[name].update?.(site, deadline).catch(asWarning(log, `${name} was not updated`));
   // After an upgrade of xcatha, services that keep running have the drop-ins of the earlier release.
   if (names.includes('xcatd')) {
     const warn = asWarning(log, "the drop-ins of the cluster's units were not updated");
@@ -203,13 +202,19 @@ export async function refreshSiteSettings(
   if (!savedState) return false;
   const hasChanged = lastSavedSite() !== undefined && JSON.stringify(site) !== JSON.stringify(earlierSite);
   if (hasChanged) await saveRefreshedSite(site, savedState);
-  const chosen = dhcpUnits(chooseDhcp(site.dhcpBackend).backend);
-  const dhcp = { name: 'dhcpd', units: chosen.filter((unit) => unitProcesses(unit).length > 0) } as const;
-  const isOther = services.some(({ name, units }) => name === 'dhcpd' && units[0] !== chosen[0]);
-  if (!isOther || chosen.length === 0 || dhcp.units[0] !== chosen[0]) return hasChanged;
-  // A server that was installed after the start has its configuration on this host's disk, where the next start may not take it from.
-  if (detachedPaths(serviceSharedPaths([dhcp], savedState.directory, attachedDirectories)).length === 0)
-    await markConfigured(dhcp, savedState);
-  recordStarted(instance, 'dhcpd', dhcp);
-  return true;
+  const switched = services.flatMap((service) => runningSuccessor(service, site) ?? []);
+  for (const service of switched) {
+    // A server that was installed after the start has its configuration on this host's disk, where the next start may not take it from.
+    if (detachedPaths(serviceSharedPaths([service], savedState.directory, attachedDirectories)).length === 0)
+      await markConfigured(service, savedState);
+    recordStarted(instance, service.name, service);
+  }
+  return hasChanged || switched.length > 0;
+}
+
+/** The service with its running units, if the site table now selects another server for it, and that one runs. */
+function runningSuccessor({ name, units }: ServiceInstance, site: SiteTable): ServiceInstance | undefined {
+  const chosen = catalogue[name].chosenUnits?.(site).units ?? [];
+  const running = chosen.filter((unit) => unitProcesses(unit).length > 0);
+  return chosen.length > 0 && chosen[0] !== units[0] && running[0] === chosen[0] ? { name, units: running } : undefined;
 }

@@ -27,6 +27,11 @@ export const nfs: Service = {
   supervisor: 'cluster',
   tcp: [2049],
   inKernel: true,
+  // It would refuse clients whose names it cannot resolve.
+  needsNames: true,
+  // The clients are told to reclaim their locks when the wait ends.
+  isAwaitedInFull: true,
+  mayServeHost: true,
   hooks: scopeHooks,
   afterStart: reexport,
   problem: exportsProblem,
