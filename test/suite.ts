@@ -47,6 +47,7 @@ export const extended: readonly string[] = [
   'cluster/ordinary-day',
   'cluster/outcomes',
   'cluster/replacement',
+  'cluster/takeover-needs',
   // Variations of what other files cover.
   'sweep/setup',
   'conformance/vip-addresses',
@@ -215,6 +216,7 @@ const longestFirst: readonly string[] = [
   'packaging/packages',
   'cluster/readiness',
   'cluster/replacement',
+  'cluster/takeover-needs',
   'cluster/restore',
   'conformance/takeover-debian12',
   'conformance/stopped-debian12',

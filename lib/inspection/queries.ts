@@ -19,6 +19,7 @@ import type { Deadline } from '../ocf/deadline';
 import type { SetupOptions } from '../options';
 import { findConstraint } from '../pacemaker/cib';
 import { corosyncConf } from '../pacemaker/corosync';
+import { deadLinks } from '../pacemaker/corosync-links';
 import { databaseFor } from '../resources/database/engines';
 import { pendingUpgrade } from '../resources/database/mariadb/server';
 import { findClosedSchema } from '../resources/database/postgresql/schema-privilege';
@@ -207,6 +208,11 @@ export function factQueries(deadline: Deadline, request?: SetupOptions) {
     }),
     /** corosync.conf; undefined where there is none. */
     corosync,
+    deadLinks: fact(async () => {
+      const here = valueIfKnown(await cluster());
+      if (!here) throw new NotApplicable('the cluster does not answer, see cluster-running');
+      return deadLinks((await corosync()) ?? '', here.node, deadline);
+    }),
     /** The PID of the xcatha-setup that is changing this node now. */
     atWork: once(() => lockHolder(locks.setup)),
     /** Whether a run of xcatha-setup was interrupted. */

@@ -46,11 +46,22 @@ export function corosyncNodes(text = readLocalFile(corosyncConf) ?? '') {
     .map(({ values }) => ({ name: exemptFromMasking(values.get('name')), address: values.get('ring0_addr') }));
 }
 
-/** The addresses or names of all nodes on all rings. */
-export function ringAddresses(text: string): string[] {
+/** Each link of each node, with the node's address or name on it. */
+export function corosyncLinks(text: string): { node: string; id: string; link: number; address: string }[] {
   return parseSections(text)
     .filter(({ path }) => path === 'nodelist.node')
-    .flatMap(({ values }) => [...values].flatMap(([key, value]) => (/^ring\d_addr$/.test(key) ? value : [])));
+    .flatMap(({ values }) =>
+      [...values].flatMap(([key, address]) => {
+        const link = /^ring(\d)_addr$/.exec(key)?.[1];
+        const [node = '', id = ''] = [values.get('name'), values.get('nodeid')];
+        return link === undefined ? [] : { node, id, link: Number(link), address };
+      }),
+    );
+}
+
+/** The addresses or names of all nodes on all rings. */
+export function ringAddresses(text: string): string[] {
+  return corosyncLinks(text).map(({ address }) => address);
 }
 
 /** Whether a corosync.conf configures a quorum device. An empty `device` section does not count. */

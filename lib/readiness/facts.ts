@@ -1,7 +1,9 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { registeredUnits } from '../cluster/state/colocated';
 import { neededPrimitives } from '../cluster/state/dependencies';
 import { readLocalFile } from '../host/files/local-file';
+import { parentDirs } from '../host/files/paths';
 import { nicAddresses } from '../host/network/addresses';
 import { kernelNicName, linkState } from '../host/network/interfaces';
 import { isSamePort, listeningSockets } from '../host/network/sockets';
@@ -11,6 +13,8 @@ import type { LoadedModules } from '../host/programs/perl';
 import { procText, programName } from '../host/programs/processes';
 import { type CommandResult, failureCause, failureText, isInstalled, requireOutput, run } from '../host/programs/run';
 import { unitDefinition } from '../host/programs/unit-definition';
+import { escapeUnitPath, unitName } from '../host/programs/unit-files';
+import { type MissingRequirement, missingRequirements } from '../host/programs/unit-graph';
 import { escapeRegExp } from '../host/regexp';
 import { type Fact, fact, NotApplicable, once, type Results } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
@@ -74,6 +78,7 @@ export function readinessFactQueries(
         deadline,
       ),
     ),
+    missingRequirements: ofNeeds((needs) => unmetRequirements(needs, cluster, settings, deadline)),
     consoleServers: once(() =>
       installedServices()
         .map(({ name }) => name)
@@ -234,4 +239,18 @@ async function canMount(type: string, deadline: Deadline): Promise<boolean> {
   return (
     isInstalled('modprobe') && (await ask('modprobe', ['--dry-run', '--quiet', `fs-${type}`], deadline)).code === 0
   );
+}
+
+/** The mount units of the shared paths are left out: they exist only while the cluster has mounted those. */
+async function unmetRequirements(
+  { services }: Requirements,
+  { cib }: Cluster,
+  { directory, attachments }: Settings,
+  deadline: Deadline,
+): Promise<MissingRequirement[]> {
+  const started = [...services.flatMap(({ units }) => units), ...registeredUnits(cib).map(({ name }) => name)];
+  const mounted = [directory, ...parentDirs(directory), ...attachments.map(({ path }) => path)];
+  const mountUnits = mounted.map((path) => `${escapeUnitPath(path)}.mount`);
+  const missing = await missingRequirements(started.map(unitName), deadline);
+  return missing.filter(({ unit }) => !mountUnits.includes(unit));
 }

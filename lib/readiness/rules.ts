@@ -25,7 +25,7 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
     return cluster ? promotionObstacles(cluster, cluster.node) : [];
   },
   selinux: labelFindings,
-  'standby-units': unitFindings,
+  'standby-units': (facts) => [...unitFindings(facts), ...requirementFindings(facts)],
   'standby-programs': programFindings,
   'standby-fencing': fenceAgentFindings,
   'standby-web-server': (facts) => {
@@ -138,6 +138,15 @@ function unitFindings(facts: ReadinessFacts): Finding[] {
         remedy`unmask it, or install its package; this says which: ${{ command: `systemctl status ${name}` }}`,
       ),
     );
+}
+
+function requirementFindings(facts: ReadinessFacts): Finding[] {
+  return valueOrSkip(facts.missingRequirements).map(({ unit, requiredBy }) =>
+    problem(
+      `${requiredBy} requires the unit ${unit}, which is masked, missing or invalid`,
+      `install or unmask it as on ${facts.exchanged.activeNode}, or remove that dependency on both hosts`,
+    ),
+  );
 }
 
 function programFindings(facts: ReadinessFacts): Finding[] {

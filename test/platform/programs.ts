@@ -94,7 +94,7 @@ const base: readonly Package[] = [
           stop try-restart`,
         // systemd 239 has none of the last three: it leaves them out of its answer, and no unit there has such a dependency.
         properties: `Accept ActiveEnterTimestamp ActiveState BindsTo BoundBy BusName ConsistsOf DropInPaths Environment FragmentPath Id Job
-          LoadState NRestarts Names NeedDaemonReload OnFailure PartOf RequiredBy Requires SourcePath StateChangeTimestampMonotonic
+          LoadState NRestarts Names NeedDaemonReload OnFailure PartOf RequiredBy Requires Requisite SourcePath StateChangeTimestampMonotonic
           SubState TriggeredBy Triggers UnitFileState Wants OnSuccess StopPropagatedFrom Upholds`,
       },
       'systemd-run': {
@@ -191,7 +191,7 @@ const cluster: readonly Package[] = [
       stonith_admin: '--agent --fence --history --metadata --output-as=xml --reboot --tag --timeout --verbose',
     },
   },
-  { checkedIn: 'corosync 3.1.0', programs: { 'corosync-quorumtool': '-i -p -s' } },
+  { checkedIn: 'corosync 3.1.0', programs: { 'corosync-cmapctl': '-m', 'corosync-quorumtool': '-i -p -s' } },
   {
     // The first to know the role Promoted. EL 8.10 has a later one.
     checkedIn: 'pcs 0.10.11',

@@ -31,6 +31,8 @@ export interface GraphUnit {
   readonly triggers: readonly string[];
   /** Those of them that it starts again whenever they stop. */
   readonly upholds: readonly string[];
+  /** The units without which it does not start. */
+  readonly requires: readonly string[];
   /** The units whose stop also stops this one. */
   readonly stopsWith: readonly string[];
 }
@@ -53,6 +55,7 @@ export const bootTarget = 'default.target';
 
 const starting = ['Wants', 'Requires', 'BindsTo', 'Upholds', 'Triggers', 'OnFailure', 'OnSuccess'];
 const stopping = ['PartOf', 'Requires', 'BindsTo', 'StopPropagatedFrom'];
+const requiring = ['Requires', 'BindsTo', 'Requisite'];
 const states = ['Id', 'Names', 'LoadState', 'ActiveState', 'UnitFileState', 'SourcePath', 'Accept', 'BusName'];
 const paths = ['FragmentPath', 'DropInPaths'];
 
@@ -78,8 +81,34 @@ export async function loadUnitGraph(named: readonly string[], deadline: Deadline
   return { units, busServices };
 }
 
+/** A unit that is missing, masked or invalid, and the one that cannot start without it. */
+export interface MissingRequirement {
+  readonly unit: string;
+  readonly requiredBy: string;
+}
+
+/** What these units require, directly or through others, and systemd cannot load. @throws Failure as runForOutput. */
+export async function missingRequirements(names: readonly string[], deadline: Deadline): Promise<MissingRequirement[]> {
+  const requiredBy = new Map<string, string | undefined>(names.map((name) => [name, undefined]));
+  const missing: MissingRequirement[] = [];
+  for (let next = names; next.length > 0;) {
+    const found = await showUnits(next, deadline);
+    const further = new Set<string>();
+    for (const { id, isLoaded, requires } of found) {
+      const dependent = requiredBy.get(id);
+      if (!isLoaded && dependent !== undefined) missing.push({ unit: id, requiredBy: dependent });
+      for (const name of requires.filter((one) => !requiredBy.has(one))) {
+        requiredBy.set(name, id);
+        further.add(name);
+      }
+    }
+    next = [...further];
+  }
+  return missing;
+}
+
 async function showUnits(names: readonly string[], deadline: Deadline): Promise<GraphUnit[]> {
-  const properties = `--property=${[...states, ...paths, ...starting, ...stopping].join(',')}`;
+  const properties = `--property=${[...states, ...paths, ...new Set([...starting, ...stopping, ...requiring])].join(',')}`;
   const stdout = await runForOutput('systemctl', ['show', properties, '--', ...names], { deadline, timeoutMs: 60_000 });
   return stdout.split('\n\n').map(parseUnit);
 }
@@ -107,6 +136,7 @@ function parseUnit(text: string): GraphUnit {
     starts: [...starting.flatMap(list), ...(accepts ? [`${templateName(id)}@connection.service`] : [])],
     triggers: list('Triggers'),
     upholds: list('Upholds'),
+    requires: requiring.flatMap(list),
     stopsWith: stopping.flatMap(list),
   };
 }

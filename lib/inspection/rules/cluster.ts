@@ -16,6 +16,7 @@ import { findVipInNetwork } from '../../host/network/virtual-address';
 import { startClusterAdvice } from '../../pacemaker/access';
 import { type Cib, clusterProperty, isBannedFrom, primitives } from '../../pacemaker/cib';
 import { corosyncNodes, missingNodeNames, ringAddresses } from '../../pacemaker/corosync';
+import type { DeadLink } from '../../pacemaker/corosync-links';
 import { isSameNode } from '../../pacemaker/fencing/devices';
 import { isReleaseBefore, releaseNumber } from '../../pacemaker/release';
 import { type Check, check } from '../check';
@@ -83,6 +84,9 @@ export const clusterChecks: readonly Check[] = [
     if (facts.corosync === undefined) throw new NotApplicable('there is no corosync.conf on this node');
     return nodeNamesFinding(facts.corosync) ?? ok(`nodelist: ${clusterNodes.join(', ')}`);
   }),
+  check('cluster-links', 'corosync reaches the online nodes on all of its links', (facts) =>
+    mergeFindings(ok('no link is down'), ...valueOrSkip(facts.deadLinks).map(deadLinkFinding)),
+  ),
   check('cluster-nodes', 'all nodes are online, and may run resources', (facts) => {
     const { cib, situation, clusterNodes } = clusterOrSkip(facts);
     const unlisted = unlistedNodes({ situation }, facts.corosync ?? '');
@@ -224,5 +228,15 @@ export function notInCorosyncFinding(node: string): Finding {
   return problem(
     `${node} is no longer in corosync.conf, but Pacemaker would wait to fence it after a restart of the cluster`,
     remedy`run ${onlyIfNodeGone(node, `crm_node --force --remove ${node}`)}; if it comes back, restart Pacemaker on each node while that is passive, and repeat it`,
+  );
+}
+
+export function deadLinkFinding({ node, link, address }: DeadLink): Finding {
+  return warning(
+    {
+      evidence: `corosync's link ${link} to ${node} (${address}) is down`,
+      effect: 'if the remaining links fail too, a host is fenced',
+    },
+    remedy`repair that network or its firewall, until this shows the link as connected: ${{ command: 'corosync-cfgtool -s' }}`,
   );
 }

@@ -70,6 +70,7 @@ async function tested(changes: Partial<TestFacts> = {}) {
     consoleServers: ['conserver'],
     siteUnits: { known: [] },
     neededUnits: { known: [unit('named', true), unit('xcatd', true), unit('goconserver', false)] },
+    missingRequirements: { known: [] },
     programFaults: { known: [] },
     webServerError: { known: undefined },
     webFaults: { known: [] },
@@ -198,6 +199,10 @@ test('a node that cannot be compared is not ready, for one reason', async (t) =>
 
 test('each fault gives one reason', async (t) => {
   const cases: [Partial<TestFacts>, RegExp][] = [
+    [
+      { missingRequirements: { known: [{ unit: 'site-db.service', requiredBy: 'xcatd.service' }] } },
+      /^standby-units: xcatd.service requires the unit site-db.service/,
+    ],
     [{ neededUnits: { known: [unit('named', false)] } }, /^standby-units: the unit named is masked/],
     [{ siteUnits: { known: [unit('slurmctld', false)] } }, /^standby-units: the unit slurmctld/],
     [

@@ -59,6 +59,7 @@ function commonQueries(site: FactQueries) {
     unfinished: site.unfinished,
     removing: site.removing,
     corosync: site.corosync,
+    deadLinks: site.deadLinks,
     fenceTraits: site.fenceTraits,
     forecast: site.forecast,
     startForecast: site.startForecast,

@@ -13,7 +13,7 @@ import { valueIfKnown } from '../../../inspection/fact';
 import { type Cluster, isGroupInTransition } from '../../../inspection/facts/cluster';
 import { probeFinding } from '../../../inspection/placement/placement-causes';
 import { managedStorageFinding } from '../../../inspection/placement/unmanaged';
-import { notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/cluster';
+import { deadLinkFinding, notInCorosyncFinding, unlistedNodes } from '../../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../../inspection/rules/failed-devices';
 import { groupCleanupAdvice, olderDataFinding, wrongDeviceAdvice } from '../../../inspection/rules/group-state';
 import { type SetupRunFacts, setupRunFinding } from '../../../inspection/rules/host';
@@ -55,8 +55,8 @@ export function statusNotes(found: StatusFacts): Note[] {
     ...(missing.length > 0 ? [{ evidence: `this node lacks ${packagesText(missing)}` }] : []),
     ...(retrying === undefined ? [] : [{ evidence: `the agent on this node is retrying: ${retrying}` }]),
     ...(valueIfKnown(found.actionWaits) ?? []).map((evidence) => ({ evidence })),
-    ...(cluster ? wrongDeviceNotes(cluster, found) : []),
-    ...(cluster ? clusterNotes(cluster, found) : []),
+    ...(cluster ? [...wrongDeviceNotes(cluster, found), ...clusterNotes(cluster, found)] : []),
+    ...(valueIfKnown(found.deadLinks) ?? []).map(deadLinkFinding),
     ...((found.sources && valueIfKnown(found.sources)) ?? []),
     ...accountLagNotes(found),
     ...(found.ownWrites ?? []),

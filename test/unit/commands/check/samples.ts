@@ -306,6 +306,7 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     comparison: comparison(),
     readiness: [{ node: 'mn1', state: 'ready', ageSeconds: 40, reasons: [], remarks: [] }],
     ssh: { known: { state: 'serving', addresses: ['10.88.0.100'] } },
+    deadLinks: { known: [] },
     selinuxMode: { known: 'disabled' },
     hostPolicy: { why: 'SELinux is disabled', applies: false },
     sharedLabels: { why: 'SELinux is disabled', applies: false },

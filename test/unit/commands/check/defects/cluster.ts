@@ -49,6 +49,12 @@ export const clusterDefects: readonly Defect[] = [
     look: ({ corosync }) => ({ corosync: corosync?.replace('name: mn2', '') }),
   },
   {
+    id: 'cluster-links',
+    state: 'warning',
+    evidence: /link 1 to mn2 \(10\.89\.0\.2\) is down/,
+    look: () => ({ deadLinks: { known: [{ node: 'mn2', link: 1, address: '10.89.0.2' }] } }),
+  },
+  {
     id: 'cluster-in-charge',
     state: 'problem',
     evidence: /no quorum/,
