@@ -48,7 +48,8 @@ export function moduleText(): string {
 (allow unconfined_service_t ${executableType} (file (entrypoint)))
 (typetransition xcatha_caller ${executableType} process unconfined_service_t)
 
-; chronyc is confined even when it is started from there.
+; chpasswd and chronyc are confined even when they are started from there. Without its input, chpasswd would succeed and change nothing.
+(allow passwd_t unconfined_service_t (unix_stream_socket (getattr ioctl read write)))
 (optional xcatha_chronyc
   (allow chronyc_t unconfined_service_t (unix_stream_socket (getattr ioctl read write))))
 
