@@ -95,6 +95,17 @@ export async function assertWatched(t: Test, node: LabNode, file: string, servic
   await t.resolves(waitUntil(hasStarted, 60_000, `${service} starts`), `a write to ${file} starts ${service}`);
 }
 
+/** `sync` starts chpasswd from xcatha's domain, with its input on a socket. It enters a confined domain, and succeeds if it gets no input. */
+export async function assertChpasswdReads(t: Test, node: LabNode): Promise<void> {
+  const script = `import socket, subprocess
+ours, theirs = socket.socketpair()
+ours.sendall(b'no-such-user:x\\n')
+ours.shutdown(socket.SHUT_WR)
+print(subprocess.run(['chpasswd', '-e'], stdin=theirs, stdout=theirs, stderr=theirs).returncode)`;
+  const code = await node.run(['runcon', '-t', 'unconfined_service_t', 'env', 'python3', '-c', script]);
+  t.equal(code, '1\n', 'chpasswd reads what xcatha sends it');
+}
+
 /** The findings of `check` about SELinux that are not in order. */
 export async function selinuxFindings(node: LabNode): Promise<string[]> {
   const findings = await waitFor(

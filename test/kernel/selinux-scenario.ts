@@ -9,6 +9,7 @@ import { waitUntil } from '../lab/processes';
 import { lastRelease, releasePackage } from '../packaging/releases';
 import {
   assertAnswers,
+  assertChpasswdReads,
   assertServes,
   assertWatched,
   enforcedDenials,
@@ -100,6 +101,7 @@ const watch: Step = async (t, { site }) => {
   const active = await site.waitActive();
   await assertWatched(t, active, '/root/.ssh/id_rsa.pub', 'xcatha-carry.service');
   await assertWatched(t, site.other(active), '/var/log/pacemaker/pacemaker.log', 'xcatha-answer.service');
+  await assertChpasswdReads(t, active);
   await onBoth(site, async (node) => t.strictSame(await selinuxFindings(node), [], `check on ${node.name}`));
 };
 
@@ -150,7 +152,6 @@ const restore: Step = async (t, { site }) => {
   await site.waitActive(active.name);
   t.notMatch(await active.run(['ls', '/etc/xcat/']), 'newer');
   await assertServes(t, site, active);
-  t.strictSame(await selinuxFindings(active), []);
 };
 
 const relabel: Step = async (t, { site, permissive }) => {

@@ -121,18 +121,20 @@ export class Lab {
 
   /** Puts another build of xcatha into the nodes that have power. Under SELinux, its files get the labels that rpm would give them. */
   async install(xcathaTree: string): Promise<void> {
-    await run('tar', ['-c', '-f', join(this.sharedDirectory, 'install.tar'), '-C', xcathaTree, 'usr']);
-    const archive = `${this.hasGuests ? '/host' : '/shared'}/install.tar`;
+    await run('rsync', ['--archive', '--delete', `${xcathaTree}/`, join(this.sharedDirectory, 'install')]);
+    const source = `${this.hasGuests ? '/host' : '/shared'}/install/usr`;
     const install = async (node: LabNode) => {
-      // tar replaces a file instead of overwriting it, so programs that run are no obstacle.
-      const unpacked = await node.run(['tar', '-xv', '--keep-directory-symlink', '-f', archive, '-C', '/']);
-      await restoreLabels(
-        node,
-        unpacked
-          .split('\n')
-          .filter((path) => /[^/]$/.test(path))
-          .map((path) => `/${path}`),
-      );
+      // rsync replaces each file in one step. A monitor that met a half-written program would have its node fenced.
+      const copied = await node.run([
+        'rsync',
+        '-rlpt',
+        '--ignore-times',
+        '--keep-dirlinks',
+        '--out-format=/%n',
+        source,
+        '/',
+      ]);
+      await restoreLabels(node, copied.match(/^.*[^/\n]$/gm) ?? []);
       await node.run(['sh', '-c', 'sync -f / && systemctl daemon-reload']);
     };
     await Promise.all(this.nodes.filter((node) => node.hasPower()).map(install));

@@ -98,8 +98,7 @@ async function configure(guest: Guest, root: string, plan: Plan): Promise<void> 
   if (hasNfs && plan.xcatTree && plan.nodes.includes(guest.name))
     writeFileSync(join(root, 'etc/exports'), xcatExports.join(''));
   if (plan.kernel?.dataDiskMb === undefined) remove('usr/lib/modules-load.d/drbd.conf');
-  // pcs takes a guest so long that the set-up times out. Without a cluster shell, it uses cibadmin.
-  if (plan.profile === 'rhel9') remove('usr/sbin/pcs');
+  if (plan.profile === 'rhel9') adaptRhel9(root);
   for (const path of maskedInContainers) remove(join('etc/systemd', path));
   removeSpareInitScripts(root);
   for (const path of ['host', 'shared']) mkdirSync(join(root, path), { recursive: true, mode: 0o755 });
@@ -117,6 +116,14 @@ async function configure(guest: Guest, root: string, plan: Plan): Promise<void> 
   // Once enabled, sbd is required by corosync and Pacemaker.
   await systemctl('disable', 'sbd');
   await systemctl('mask', ...masked);
+}
+
+function adaptRhel9(root: string): void {
+  // pcs takes a guest so long that the set-up times out. Without a cluster shell, it uses cibadmin.
+  rmSync(join(root, 'usr/sbin/pcs'));
+  // The readiness test runs httpd without options, and Debian's has this path built in.
+  mkdirSync(join(root, 'etc/apache2'), { recursive: true });
+  symlinkSync('../httpd/conf/httpd.conf', join(root, 'etc/apache2/apache2.conf'));
 }
 
 /** For a unit that also has an init script, `systemctl enable` and `disable` run update-rc.d, which reloads systemd twice more. */
