@@ -122,6 +122,8 @@ export async function selinuxFindings(node: LabNode): Promise<string[]> {
 const debiansOwnDenials = [
   // At each boot.
   /\{ audit_control \}.* comm="systemd" /,
+  // pam_motd, at each login.
+  / comm="sshd" name="motd\.dynamic/,
 ];
 
 /** What SELinux has refused on a guest. The console's log covers all boots. */
