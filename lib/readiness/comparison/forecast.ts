@@ -1,6 +1,6 @@
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { isBelow } from '../../host/files/paths';
-import { type AccountsForecast, forecastAccounts } from '../../resources/host-files/accounts/summary';
+import { type AccountsForecast, forecastAccounts, withoutLocks } from '../../resources/host-files/accounts/summary';
 import { isBesideCredentials } from '../../resources/host-files/credentials';
 import { isAccountFile, isInXcat } from '../../resources/host-files/own-files';
 import type { OwnListing } from '../../resources/host-files/passive';
@@ -40,7 +40,8 @@ export class Forecast {
   ) {
     const own = passive.ownFiles;
     this.linked = saved.used.filter(({ real }) => real);
-    this.accounts = saved.accounts && own?.accounts && forecastAccounts(saved.accounts, own.accounts, isExempt);
+    const ownAccounts = own?.accounts && (saved.accountVersions ? own.accounts : withoutLocks(own.accounts));
+    this.accounts = saved.accounts && ownAccounts && forecastAccounts(saved.accounts, ownAccounts, isExempt);
     for (const conflict of this.accounts?.conflicts ?? []) {
       const { name, reason, uses, kind, isHostsOwn } = accountProblem(conflict, saved.distributed);
       if (!isHostsOwn) this.conflicts.push({ name, reason: reason.replace('this host', passive.node), uses, kind });

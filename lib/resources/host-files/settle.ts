@@ -251,7 +251,7 @@ class Run {
     const { store, record, accounts, lastRun } = this;
     // On a full disk, the index still has the versions that this host has had.
     await writeHostRecord(record).catch(() => undefined);
-    const conflicts = accountProblems(accounts?.conflicts ?? [], this.distributed());
+    const conflicts = accounts ? accountProblems(accounts, this.distributed()) : [];
     for (const conflict of conflicts) this.unsettled.set(conflict.name, conflict);
     const accountConflicts = conflicts
       .filter(({ uses, isHostsOwn, kind }) => uses.length === 0 && !isHostsOwn && kind !== 'lost')

@@ -1,5 +1,6 @@
 import { shortListText } from '../../findings/finding';
 import { type AccountConflict, lostAccounts } from './accounts/decide';
+import type { SettledAccounts } from './accounts/settle';
 import type { Choice, Unsettled } from './report';
 import { type Decision, mayBeTaken, type OwnFile, type SavedFile } from './rule';
 import type { FileUse } from './scan';
@@ -61,18 +62,28 @@ export function accountProblem(
   };
 }
 
-/** For the active node. The accounts that it has lost may be thousands, and are decided together. */
-export function accountProblems(conflicts: readonly AccountConflict[], distributed: readonly string[]): Unsettled[] {
+/** For the active node. The accounts that it or a former one has lost may be thousands, and are decided together. */
+export function accountProblems(
+  { conflicts, stillOpen }: Pick<SettledAccounts, 'conflicts' | 'stillOpen'>,
+  distributed: readonly string[],
+): Unsettled[] {
   const problems = conflicts.map((one) => accountProblem(one, distributed));
   const lost = problems.filter(({ kind }) => kind === 'lost');
-  if (lost.length === 0) return problems;
-  const usersFirst = lost.map(({ name }) => name).sort((one, other) => other.charCodeAt(0) - one.charCodeAt(0));
+  if (lost.length + stillOpen.length === 0) return problems;
+  const usersFirst = (names: readonly string[]) =>
+    shortListText(names.toSorted((one, other) => other.charCodeAt(0) - one.charCodeAt(0)));
+  const reasons = [
+    lost.length > 0 &&
+      `or another account file has lost ${usersFirst(lost.map(({ name }) => name))}; that may be damage, so these accounts stay open on the other host`,
+    stillOpen.length > 0 &&
+      `still has ${usersFirst(stillOpen)}, which the former active node had lost; if they were deleted on purpose, delete them here too`,
+  ];
   const together: Unsettled = {
     name: lostAccounts,
     kind: 'lost',
-    reason: `or another account file has lost ${shortListText(usersFirst)}; that may be damage, so these accounts stay open on the other host`,
+    reason: reasons.filter(Boolean).join('; it '),
     uses: lost.some(({ uses }) => uses.length > 0) ? ['source'] : [],
-    choices: ['take', 'keep'],
+    choices: lost.length > 0 ? ['take', 'keep'] : ['keep'],
   };
   return [together, ...problems.filter(({ kind }) => kind !== 'lost')];
 }

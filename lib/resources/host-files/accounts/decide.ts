@@ -7,7 +7,6 @@ import {
   type Entry,
   type HostAccounts,
   hasHadId,
-  isEmptyRootPassword,
   isMembership,
   isSame,
   isSystemAccount,
@@ -17,7 +16,7 @@ import {
   type SavedEntry,
   unlessDeleted,
 } from './entries';
-import { deliberateLocks, locksBeyond, locksOf, withLocks } from './locks';
+import { deliberateLocks, isUsableRootPassword, locksBeyond, locksOf, withLocks } from './locks';
 import { type AccountMemory, type AgreedVersion, type ApartEntry, agreedVersion } from './memory';
 
 export interface AccountConflict {
@@ -25,7 +24,7 @@ export interface AccountConflict {
   readonly name: string;
   readonly reason: string;
   /**
-   * `clash`: the ids or groups do not fit. `own`: only this host has the account. `lost`: this host has deleted or lost it. `system`
+   * `clash`: the ids or groups do not fit. `own`: only this host has the account, a lock or a membership. `lost`: this host has deleted or lost it. `system`
    * concerns only a system account or root's password.
    */
   readonly kind: 'clash' | 'own' | 'lost' | 'system';
@@ -139,8 +138,17 @@ export class Merge {
       const entry = this.result(saved.name);
       return !entry || (entry.content !== saved.content && locksBeyond(locksOf(entry), locksOf(saved)).length > 0);
     };
-    const users = [...this.saved.values()].filter(({ name }) => name.startsWith('user:') || name === rootPassword);
-    return users.filter(isLockedHere).map(({ name }) => accountOf(name));
+    const users = [...this.saved.values()].filter(({ name }) => name.startsWith('user:'));
+    return users.filter(isLockedHere).map(({ name }) => name);
+  }
+
+  /** Those of the accounts that a former active node has lost which are still open here, and undecided. */
+  stillOpen(lost: readonly string[] = []): string[] {
+    if (this.keepOwn.has(lostAccounts) || this.takeSaved.has(lostAccounts)) return [];
+    // If this host has held one itself, it has repaired it.
+    return lost.filter(
+      (name) => this.result(name) && !this.apart(name) && !this.lost.has(name) && !this.isIgnored(name),
+    );
   }
 
   /** Whether a difference in this entry was made on the active node. In the first run, all were. */
@@ -224,23 +232,25 @@ export class Merge {
   private decideRootPassword(own: Entry, saved: SavedEntry | undefined): void {
     const { name } = own;
     const apart = this.apart(name);
-    const isEmpty = isEmptyRootPassword(own);
+    const isUsable = isUsableRootPassword(own);
     const isChangedHere = this.isEdit(name) || (this.rules.isContinuing && apart !== undefined && apart.id !== own.id);
-    const isChosen = this.isChosen(this.keepOwn, name);
-    if (!saved || isSame(own, saved) || (!isEmpty && (isChangedHere || isChosen))) return;
+    if (!saved || isSame(own, saved) || (isUsable && (isChangedHere || this.isChosen(this.keepOwn, name)))) return;
     const isNews = !this.rules.isContinuing && !this.isAgreed(saved) && apart?.stamp !== saved.stamp;
     const isDue = this.isChosen(this.takeSaved, name) || (isNews && saved.formerIds !== undefined);
-    if (isDue && !isEmptyRootPassword(saved)) this.take(own, saved);
-    else if (own.id === saved.id || (this.isAgreed(saved) && !isEmpty && !apart)) this.decideContent(own, saved);
-    else if (isEmpty) this.report(name, 'system', 'root has no password on this host, and that does not move');
-    else this.report(name, 'system', 'root has another password on this host than on the management node');
+    if (isDue && isUsableRootPassword(saved)) this.taken.add(name);
+    else if (!isUsable)
+      this.report(name, 'system', "root's password is empty or locked on this host, and that does not move");
+    else if (!this.isAgreed(saved) || apart)
+      this.report(name, 'system', 'root has another password on this host than on the management node');
   }
 
-  /** The management node has never had the account, or has deleted it. A deletion goes by the name, whatever the id is. */
+  /** The management node has never had the account, or has deleted it. A deletion goes by the name, if this host has seen the account. */
   private decideUnsaved(name: string, own: Entry | undefined, saved: SavedEntry | undefined): void {
     if (this.isEdit(name) || (own && isSystemAccount(own, saved)) || (saved && this.isOutdated(saved))) return;
     // Without `own`, an interrupted merge may have left its line in a shadow file.
-    if (saved?.formerIds && (!own || !this.isAgreed(saved))) this.taken.add(name);
+    const isMeant =
+      saved && own && (hasHadId(saved, own) || this.hasMissed(name, saved.stamp)) && !this.isAgreed(saved);
+    if (saved?.formerIds && (!own || isMeant)) this.taken.add(name);
     else if (own && (saved || this.isHostsOwn(name)))
       this.report(name, 'own', `${label(name)} exists only on this host`);
   }
@@ -271,17 +281,22 @@ export class Merge {
   }
 
   private decideContent(own: Entry, saved: SavedEntry): void {
-    if (saved.isSystem || this.isOutdated(saved)) return;
-    if (this.isAgreed(saved)) this.addLocks(own, deliberateLocks(saved));
+    if (this.isOutdated(saved)) return;
+    // Release 0.13.0 saved only the id of an account above UID_MAX.
+    if (saved.isSystem)
+      this.report(own.name, 'own', `${label(own.name)} may differ on this host: only its id was saved`);
+    else if (this.isAgreed(saved)) this.addLocks(own, deliberateLocks(saved));
     else this.take(own, saved);
   }
 
-  /** The locks that this host has added meanwhile stay. */
+  /** The locks that this host has added meanwhile stay. Without a known common version, a lock may as well be an outdated one. */
   private take(own: Entry, saved: SavedEntry): void {
-    const agreed = this.memory.apart && this.agreed(own.name);
-    this.taken.add(own.name);
-    if (this.isChosen(this.takeSaved, own.name)) return;
-    this.addLocks(saved, agreed ? locksBeyond(locksOf(own), agreed.locks) : deliberateLocks(own));
+    const { name } = own;
+    const agreed = this.memory.apart && !this.apart(name) ? this.agreed(name) : undefined;
+    this.taken.add(name);
+    if (agreed) this.addLocks(saved, locksBeyond(locksOf(own), agreed.locks));
+    else if (locksBeyond(deliberateLocks(own), locksOf(saved)).length > 0)
+      this.report(name, 'own', `${label(name)} is locked only on this host`);
   }
 
   private addLocks(entry: Entry, locks: readonly string[]): void {
@@ -348,7 +363,7 @@ export class Merge {
     const saved = unlessDeleted(this.saved.get(name));
     if (!own || !saved || own.isSystem || own.isPartial || saved.isSystem || this.isIgnored(name)) return;
     const apart = this.apart(name);
-    if (apart?.stamp !== saved.stamp) this.addLocks(own, deliberateLocks(saved));
+    this.addLocks(own, apart?.savedLocks ? locksBeyond(locksOf(saved), apart.savedLocks) : deliberateLocks(saved));
     if (!this.rules.isContinuing || !apart?.locks) return;
     const locks = locksBeyond(locksBeyond(locksOf(own), apart.locks), locksOf(saved));
     if (locks.length > 0) this.locksToSave.set(name, locks);
@@ -364,7 +379,19 @@ export class Merge {
     else if (!this.canMove(group, user)) this.held.add(name);
     else if (this.isChosen(this.takeSaved, name)) this.taken.add(name);
     else if (this.isEdit(name) || this.isChosen(this.keepOwn, name)) return;
+    else if (this.isOwnMembership(name, group, user)) this.reportMembership(name, group, user);
     else if (!this.keepsMembership(name, group, user)) this.taken.add(name);
+  }
+
+  /** Whether only this host has had the membership, since before its first merge. */
+  private isOwnMembership(name: string, group: string, user: string): boolean {
+    if (!this.own.has(name) || this.saved.has(name) || this.isNewHere(group) || this.isNewHere(user)) return false;
+    return this.memory.apart ? this.apart(name) !== undefined : !this.keepsMembership(name, group, user);
+  }
+
+  /** Whether the merge gives this host an account that it has not had, so that what names it is a leftover. */
+  private isNewHere(account: string): boolean {
+    return (!this.own.has(account) && this.result(account) !== undefined) || this.isReplaced(account);
   }
 
   /** While its user or group is held, only the end of a membership moves. */
@@ -375,7 +402,7 @@ export class Merge {
     const canEnd = isHere(group) && isHere(user) && !this.isIgnored(name);
     const hasEndedHere =
       !this.own.has(name) && (this.isEdit(name) || (this.rules.isContinuing && apart?.state === 'had'));
-    if (canEnd && saved?.isDeleted && apart?.stamp !== saved.stamp && !this.isEdit(name)) this.taken.add(name);
+    if (canEnd && saved?.isDeleted && this.hasMissed(name, saved.stamp)) this.taken.add(name);
     else if (!canEnd || !hasEndedHere) this.held.add(name);
   }
 
@@ -399,8 +426,7 @@ export class Merge {
       const isSaved = unlessDeleted(this.saved.get(account)) !== undefined;
       if (!this.taken.has(account) && isHere !== isSaved && isHere === isMember) return true;
     }
-    const isAdded = (account: string) => !this.own.has(account) && this.result(account) !== undefined;
-    if ([group, user].some((account) => isAdded(account) || this.isReplaced(account))) return false;
+    if (this.isNewHere(group) || this.isNewHere(user)) return false;
     if (!saved) return this.agreed(group) !== undefined;
     return saved.isDeleted ? this.isOutdated(saved) : this.isAgreed(saved);
   }
@@ -417,6 +443,13 @@ export class Merge {
     const kind = saved.isSystem && (!own || isSystemAccount(own, saved)) ? 'system' : 'clash';
     const here = own ? `has ${idText(own)}` : 'is missing';
     this.report(name, kind, `${label(name)} ${here} on this host, but has ${idText(saved)} on the management node`);
+  }
+
+  /** It goes under the user's name, because a choice for a user covers its memberships. */
+  private reportMembership(name: string, group: string, user: string): void {
+    const reason = `${label(user)} is in ${label(group)} only on this host`;
+    this.reported.set(name, { name: user, reason, kind: 'own', files: ['/etc/group', '/etc/gshadow'] });
+    this.held.add(name);
   }
 
   private reportLost(name: string): void {

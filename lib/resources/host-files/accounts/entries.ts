@@ -38,6 +38,8 @@ export interface SavedAccounts {
   readonly entries: readonly SavedEntry[];
   /** The entries that the last active node did not have in common with these. Its differences in them are no edits. */
   readonly unsettled: readonly string[];
+  /** The accounts whose deletion an active node has held. Each active node reports them, until the administrator decides. */
+  readonly lost?: readonly string[] | undefined;
 }
 
 export interface HostAccounts {
@@ -80,10 +82,6 @@ export function digest(text: string): string {
   return createHash('sha256').update(text).digest('base64url').slice(0, 8);
 }
 
-export function isEmptyRootPassword(entry: Entry | undefined): boolean {
-  return entry?.name === rootPassword && entry.id === digest('');
-}
-
 export function unlessDeleted(saved: SavedEntry | undefined): SavedEntry | undefined {
   return saved?.isDeleted ? undefined : saved;
 }
@@ -101,6 +99,7 @@ export function hasHadId(saved: SavedEntry | undefined, own: Entry): boolean {
 export function isSame(own: Entry | undefined, saved: (Entry & Partial<SavedEntry>) | undefined): boolean {
   if (!own || !saved || saved.isDeleted) return !own && (!saved || saved.isDeleted === true);
   if (own.id !== saved.id) return false;
+  if (own.name === rootPassword) return true;
   if (saved.isSystem) return own.isSystem === true;
   if (own.subIds !== undefined && saved.subIds !== undefined && own.subIds !== saved.subIds) return false;
   return own.content === saved.content && own.group === saved.group && own.isPartial === saved.isPartial;

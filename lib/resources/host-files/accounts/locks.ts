@@ -1,4 +1,4 @@
-import { type Entry, rootPassword } from './entries';
+import { digest, type Entry, rootPassword } from './entries';
 
 // The ways in which an entry keeps its user out. Each lock is a word:
 //
@@ -9,7 +9,7 @@ import { type Entry, rootPassword } from './entries';
 
 /** Where the content of an entry has these fields. */
 function positionsIn(entry: Entry, fields: readonly string[]): { hash: number; expiry?: number; shell?: number } {
-  if (entry.name === rootPassword) return { hash: 0, expiry: 6 };
+  if (entry.name === rootPassword) return { hash: 0 };
   return entry.isPartial ? { hash: 0, shell: 3 } : { hash: fields[0] === 'x' ? 4 : 0, expiry: 10, shell: 3 };
 }
 
@@ -28,6 +28,11 @@ export function locksOf(entry: Entry | undefined): string[] {
 /** The locks that an account does not have just because it is new. */
 export function deliberateLocks(entry: Entry | undefined): string[] {
   return locksOf(entry).filter((lock) => lock !== 'nopass');
+}
+
+/** Whether root can log in with this version of its password, and nobody else can. No other moves. */
+export function isUsableRootPassword(entry: Entry): boolean {
+  return entry.id !== digest('') && locksOf(entry).length === 0;
 }
 
 function isPasswordLock(lock: string): boolean {

@@ -11,8 +11,9 @@ export type AgreedAccounts = Readonly<Record<string, string>>;
 
 /** An entry that the last merge has held. */
 export interface ApartEntry {
-  /** That of the management node's entry then. */
+  /** Those of the management node's entry then. */
   readonly stamp?: string | undefined;
+  readonly savedLocks?: readonly string[] | undefined;
   /** `had`: the host had it, and not as a system account. `lost`: the host has deleted or lost it since. */
   readonly state?: 'had' | 'lost' | undefined;
   /** Those of the host's version. */

@@ -35,6 +35,13 @@ function writtenNames(merge: Merge, kind: string): string[] {
   return [...merge.written].filter((name) => name.startsWith(kind)).map((name) => name.slice(kind.length));
 }
 
+/** Root's expiry stays, so that a mistake in it closes only one host. */
+function rootLine(merge: Merge): Line {
+  const [hash, changedOn] = merge.result(rootPassword)?.content?.split(':') ?? [];
+  const [, , ...aging] = merge.own.get(rootPassword)?.content?.split(':') ?? [];
+  return ['root', hash, changedOn, ...aging];
+}
+
 function mergedUsers(files: AccountFiles, merge: Merge): Pick<AccountFiles, 'passwd' | 'shadow'> {
   const passwd: LineEdits = new Map();
   const shadow: LineEdits = new Map();
@@ -50,7 +57,7 @@ function mergedUsers(files: AccountFiles, merge: Merge): Pick<AccountFiles, 'pas
     passwd.set(name, user ? [[name, unlessEmpty(password), user.id, gid, comment, home, shell]] : []);
     shadow.set(name, user && !user.isPartial ? [[name, unlessEmpty(hash), ...aging]] : []);
   }
-  if (merge.written.has(rootPassword)) shadow.set('root', [['root', merge.result(rootPassword)?.content]]);
+  if (merge.taken.has(rootPassword)) shadow.set('root', [rootLine(merge)]);
   return { passwd: editLines(files.passwd, passwd), shadow: editLines(files.shadow, shadow) };
 }
 

@@ -1,6 +1,6 @@
 import { hasSeen } from '../stamp';
 import type { Merge } from './decide';
-import { isSame, rootPassword, type SavedAccounts, type SavedEntry, unlessDeleted } from './entries';
+import { byName, isSame, rootPassword, type SavedAccounts, type SavedEntry, unlessDeleted } from './entries';
 import { locksOf } from './locks';
 import { type AccountMemory, type AgreedAccounts, type ApartEntry, agreedVersion, versionText } from './memory';
 
@@ -36,9 +36,7 @@ function nextAgreed(old: AgreedAccounts, saved: SavedAccounts, merge: Merge, isP
 }
 
 function nextApart(old: AccountMemory, saved: SavedAccounts, merge: Merge): Record<string, ApartEntry> {
-  const stamps = new Map(
-    saved.entries.filter(({ name }) => merge.held.has(name)).map(({ name, stamp }) => [name, stamp]),
-  );
+  const held = byName(saved.entries.filter(({ name }) => merge.held.has(name)));
   const apart: Record<string, ApartEntry> = {};
   for (const name of merge.held) {
     const own = merge.result(name);
@@ -47,9 +45,15 @@ function nextApart(old: AccountMemory, saved: SavedAccounts, merge: Merge): Reco
       if (former) apart[name] = former;
     } else if (own && !own.isSystem) {
       const id = name === rootPassword ? own.id : undefined;
-      apart[name] = { stamp: stamps.get(name), state: 'had', id, locks: locksOf(own) };
+      apart[name] = {
+        stamp: held.get(name)?.stamp,
+        state: 'had',
+        id,
+        locks: locksOf(own),
+        savedLocks: locksOf(held.get(name)),
+      };
     } else {
-      apart[name] = { stamp: stamps.get(name), state: merge.lost.has(name) ? 'lost' : undefined };
+      apart[name] = { stamp: held.get(name)?.stamp, state: merge.lost.has(name) ? 'lost' : undefined };
     }
   }
   return apart;

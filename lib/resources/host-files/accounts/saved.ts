@@ -46,8 +46,13 @@ export function nextSaved(old: SavedAccounts, own: ReadonlyMap<string, Entry>, c
   ];
   const entries = [...present, ...absent.filter(stays), ...deleted.slice(-deletedLimit)];
   const unsettled = [...merge.held].sort();
-  const isChanged = entries.some((entry) => entry.stamp === stamp) || unsettled.join() !== old.unsettled.join();
-  return isChanged ? { entries, unsettled } : old;
+  const lost = [...merge.lost, ...merge.stillOpen(old.lost)].sort();
+  const next = { entries, unsettled, lost };
+  return listsOf(next) !== listsOf(old) || entries.some((entry) => entry.stamp === stamp) ? next : old;
+}
+
+function listsOf({ unsettled, lost = [] }: SavedAccounts): string {
+  return JSON.stringify([unsettled, lost]);
 }
 
 /** Release 0.13.0 did not save them. */

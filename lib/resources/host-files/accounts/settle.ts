@@ -8,6 +8,7 @@ import type { AccountMemory } from './memory';
 import { mergedFiles } from './merged-files';
 import { nextMemory } from './next-memory';
 import { nextSaved, type SaveContext } from './saved';
+import { sharedRanges } from './shared-ranges';
 
 export type { AccountConflict, SavedAccounts };
 
@@ -33,6 +34,8 @@ export interface SettledAccounts {
   readonly saved: SavedAccounts;
   readonly memory: AccountMemory;
   readonly conflicts: readonly AccountConflict[];
+  /** The accounts that a former active node has lost, and that are open on this one. */
+  readonly stillOpen: readonly string[];
 }
 
 /**
@@ -57,7 +60,12 @@ export async function settleAccounts(request: AccountsRequest): Promise<SettledA
     let saved = nextSaved(oldSaved, isChanged ? merge.results() : merge.own, context);
     // Parsing again delays a start, and only this host's own changes need it: the merge may have renamed a user's group.
     if (isChanged && saved !== oldSaved) saved = nextSaved(oldSaved, byName(parseAccounts(merged).entries), context);
-    return { saved, memory: nextMemory(memory, saved, merge, false), conflicts: merge.conflicts };
+    return {
+      saved,
+      memory: nextMemory(memory, saved, merge, false),
+      conflicts: merge.conflicts,
+      stillOpen: merge.stillOpen(oldSaved.lost),
+    };
   }
 }
 
@@ -79,5 +87,6 @@ export async function applyMerge(
   for (const [verb, names] of Object.entries(merge.changes())) {
     for (const name of names) log(`${verb} ${label(name)}, as on the management node`);
   }
+  for (const text of sharedRanges(merge)) log(text);
   return merged;
 }

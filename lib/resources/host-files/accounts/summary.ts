@@ -49,6 +49,11 @@ export async function summarizeHost(memory: AccountMemory, root = ''): Promise<H
   return { entries: entries.map(withoutSecrets), hasGshadow, ...memory };
 }
 
+/** For a comparison with a summary of release 0.13.0, which shows no locks. */
+export function withoutLocks(host: HostSummary): HostSummary {
+  return { ...host, entries: host.entries.map((entry) => ({ ...entry, locks: undefined })) };
+}
+
 /** What a merge would do to the accounts of that passive host. */
 export function forecastAccounts(
   saved: SavedSummary,

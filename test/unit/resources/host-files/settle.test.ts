@@ -421,3 +421,15 @@ test("the joining host's own account is a conflict for the synclist that distrib
   t.match((await pair.compare()).conflicts, [{ name: 'user:installer', kind: 'own', uses: ['source'] }]);
   t.strictSame(await pair.activate('mn2'), ['user:installer']);
 });
+
+test('a summary of release 0.13.0 shows no locks, so the passive host is not said to have one of its own', async (t) => {
+  const { Forecast } = require('../../../../lib/readiness/comparison/forecast');
+  const ann = { name: 'user:ann', id: '1001', content: 'old', group: '0' };
+  const accounts = { entries: [{ ...ann, stamp: 'a' }], unsettled: [] };
+  const own = { entries: [{ ...ann, content: 'new', locks: 'nopass' }], agreed: { 'user:ann': 'a' } };
+  const locked = (accountVersions) => {
+    const active = { isActive: true, savedFiles: { used: [], files: {}, distributed: [], accounts, accountVersions } };
+    return Forecast.of([active, { movesFiles: true, ownFiles: { accounts: own } }], () => false).accounts.locked;
+  };
+  t.strictSame([locked(undefined), locked({ current: 'v' })], [[], ['user:ann']]);
+});

@@ -86,6 +86,7 @@ test('the report ends when the files are repaired by hand', async (t) => {
   a.write('shadow', shadow);
   t.strictSame(await pair.settle(a), []);
   t.notOk(pair.saved.entries.some(({ isDeleted }) => isDeleted));
+  t.strictSame(pair.saved.lost, []);
 });
 
 test('nine deletions at once move, and so does a single user that an editor has removed', async (t) => {
@@ -95,4 +96,18 @@ test('nine deletions at once move, and so does a single user that an editor has 
   a.remove('bob', 'passwd', 'shadow');
   await follow(pair);
   t.strictSame(b.names('passwd'), ['root', 'alice']);
+});
+
+test('the next active node reports a deletion that was held, until the accounts are deleted there or kept', async (t) => {
+  const { pair, a, b } = await joinedPair(t, withUsers(10, 10));
+  const stillOpen = async () => (await pair.merge(b)).stillOpen.length;
+  for (const name of names(10)) a.deleteUser(name);
+  await move(pair);
+  await pair.settle(b);
+  t.equal(await stillOpen(), 10);
+  b.deleteUser('user0');
+  await pair.settle(b);
+  t.equal(await stillOpen(), 9);
+  await pair.settle(b, { keepOwn: ['/etc/passwd'] });
+  t.strictSame([await stillOpen(), b.uid('user1')], [0, '2001']);
 });

@@ -95,3 +95,31 @@ test('what release 0.13.0 has stored is merged, and nothing is taken for a lock,
   await pair.follow(a);
   t.equal(a.uid('installer'), undefined);
 });
+
+test('a host that takes over from release 0.13.0 does not save its version of an account above UID_MAX', async (t) => {
+  const { pair, a, b } = await newPair(t, (host) => host.addUser('far', 70_001, 10));
+  const asSystem = ({ name, id, stamp }) => ({ name, id, stamp, isSystem: true });
+  pair.saved = {
+    unsettled: [],
+    entries: pair.saved.entries.map((one) => (one.name === 'user:far' ? asSystem(one) : one)),
+  };
+  a.setPassword('far', '$6$new');
+  for (const _ of [1, 2]) t.match(await pair.settle(b), [{ name: 'user:far', kind: 'own' }]);
+  await pair.follow(a);
+  t.equal(a.password('far'), '$6$new');
+});
+
+test("subordinate ids that a new user shares with one of the host's own are logged", async (t) => {
+  const { pair, a } = await joinedPair(t, (host, isFirst) => {
+    if (!isFirst) for (const [index, name] of ['installer', 'apart'].entries()) host.addUser(name, 1500 + index);
+    for (const file of ['subuid', 'subgid']) host.write(file, isFirst ? '' : 'installer:100:10\napart:115:10\n');
+  });
+  a.addUser('carol', 1003);
+  a.write('subuid', 'carol:105:10\n');
+  await follow(pair);
+  const lines = pair.logged.filter((line) => line.includes('subordinate'));
+  t.strictSame(
+    [lines.length, lines[0].startsWith('user installer now shares subordinate ids with user carol')],
+    [1, true],
+  );
+});

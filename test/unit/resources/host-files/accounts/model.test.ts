@@ -28,7 +28,10 @@ class Model {
   /** What the active node has revoked, and not given again. */
   readonly locked = new Set<string>();
   readonly outOfWheel = new Set<string>();
-  /** The users that a passive host has deleted or locked, or may seem to have because its merge was interrupted. */
+  /**
+   * The users that a passive host has deleted or locked, or changed before its first merge. Also those that it may
+   * seem to have deleted or locked because its merge was interrupted.
+   */
   readonly doubtful = new Set<string>();
   /** The passwords that an administrator has given root, and those of them that the active node has replaced. */
   readonly rootPasswords = new Set(['$6$a', '$6$b']);
@@ -82,8 +85,8 @@ class Model {
     // To add a user that is held as lost, or to renumber one with two ids, is to settle a conflict.
     else if (action === 'add' && (this.uids.get(name) || (name === 'ops' && this.hasTwoIds))) return;
     else if (action === 'renumber' && name === 'ops' && this.hasTwoIds) return;
-    // A host that has never merged cannot tell the next ops from the former one, and reports the two ids.
-    else if (action === 'add' && name === 'ops' && !this.passive.memory.apart) return;
+    // To a host that has never merged, ops is an account of its own, which is only reported.
+    else if (name === 'ops' && !this.passive.memory.apart) return;
     else this.editUser(action, name, id);
     await this.settle(host);
   }
@@ -121,7 +124,7 @@ class Model {
     if (host.uid(name) === undefined || host.inconsistencies().length > 0 || (name === 'ops' && this.hasTwoIds)) return;
     if (action === 'delete') host.deleteUser(name);
     if (action === 'lock') host.lock(name);
-    if (action === 'delete' || action === 'lock') this.doubtful.add(name);
+    if (action === 'delete' || action === 'lock' || !host.memory.apart) this.doubtful.add(name);
     if (action === 'password') {
       host.setPassword(name, `hash${id}`);
       this.passwords.get(name)?.push(`hash${id}`);
@@ -180,12 +183,12 @@ class Model {
     const isExpected = ({ name, kind }) =>
       /:(root|installer|own\d+)$/.test(name) ||
       (name.endsWith(':ops') && this.hasTwoIds) ||
-      (kind === 'lost' && this.doubtful.has(name.split(':')[1]));
+      (kind !== 'clash' && this.doubtful.has(name.split(':')[1]));
     deepStrictEqual(
       conflicts.filter((one) => !isExpected(one)),
       [],
     );
-    if (conflicts.some(({ kind }) => kind === 'lost')) return;
+    if (conflicts.some(({ name, kind }) => kind !== 'clash' && users.includes(name.split(':')[1]))) return;
     deepStrictEqual(host.inconsistencies(), []);
     for (const [name, uid] of this.uids) {
       deepStrictEqual(host.uid(name), uid, `the UID of ${name}`);

@@ -261,3 +261,63 @@ test('an account that is added to the passive host later moves at a takeover', a
   await pair.follow(a);
   t.strictSame([a.uid('later'), a.uid('installer')], ['1600', undefined]);
 });
+
+test('a membership that only the joining host had stays there, and is named, until the administrator chooses', async (t) => {
+  for (const choice of ['keepOwn', 'takeSaved']) {
+    const { pair, a, b } = await joinedPair(t, (host, isFirst) => host.setMember('wheel', 'alice', !isFirst));
+    t.match((await pair.forecast(b)).conflicts, [{ name: 'user:alice', reason: 'in group wheel only on this host' }]);
+    for (const _ of [1, 2]) t.strictSame(kinds(await pair.settle(b)), ['user:alice own']);
+    await pair.follow(a);
+    t.strictSame([a.members('wheel'), b.members('wheel')], [['bob'], ['bob', 'alice']]);
+    t.strictSame(await pair.settle(b, { [choice]: ['user:alice'] }), []);
+    await pair.follow(a);
+    t.strictSame([a.members('wheel').includes('alice'), a.texts()], [choice === 'keepOwn', b.texts()]);
+  }
+});
+
+test("a new host's administrator stays, although the pair has once deleted another of that name", async (t) => {
+  const { pair, a, b } = await newPair(t, (host, isFirst) => {
+    host.addUser('admin', isFirst ? 1000 : 1700);
+    host.setMember('wheel', 'admin');
+  });
+  a.deleteUser('admin');
+  const before = b.texts();
+  for (const _ of [1, 2]) await follow(pair);
+  t.strictSame([kinds(await move(pair)), b.texts()], [['group:admin own', 'user:admin own'], before]);
+});
+
+for (const host of ['a joining host', 'a host that release 0.13.0 has compared']) {
+  test(`the lock of ${host} may be outdated, so it is a conflict, and is not saved`, async (t) => {
+    const { pair, a, b } = await newPair(t, (one) => one.lock('bob'));
+    if (host.includes('0.13.0'))
+      b.memory = { agreed: Object.fromEntries(pair.saved.entries.map(({ name, stamp }) => [name, stamp])) };
+    a.setPassword('bob', '$6$bob');
+    for (const _ of [1, 2]) await follow(pair);
+    for (const _ of [1, 2]) t.strictSame(kinds(await pair.settle(b)), ['user:bob own']);
+    await pair.follow(a);
+    t.strictSame([a.isLocked('bob'), b.isLocked('bob')], [false, true]);
+  });
+}
+
+test('with two ids, the removal of the hash moves as a lock, but an account that never had one locks nothing', async (t) => {
+  for (const first of ['$6$ops', '!']) {
+    const { pair, a, b } = await joinedPair(t, (host, isFirst) => {
+      withTwoIds(host, isFirst);
+      if (isFirst) host.setPassword('ops', first);
+    });
+    a.setPassword('ops', '*');
+    await follow(pair);
+    t.equal(b.isLocked('ops'), first !== '!');
+  }
+});
+
+test("neither root's lock nor its expiry moves, and a new password opens a host that was installed with root locked", async (t) => {
+  const { pair, a, b } = await joinedPair(t, (host, isFirst) => isFirst || host.lock('root'));
+  a.set('shadow', 'root', 7, 1);
+  a.setPassword('root', '$6$new');
+  await follow(pair);
+  a.lock('root');
+  await follow(pair);
+  await move(pair);
+  t.strictSame([b.password('root'), expiry(b, 'root')], ['$6$new', '']);
+});

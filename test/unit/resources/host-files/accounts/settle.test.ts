@@ -78,13 +78,6 @@ test('changes to different members on each host both survive', async (t) => {
   t.strictSame(b.members('wheel'), ['carol', 'alice']);
 });
 
-test("a host that never agreed gets the management node's members", async (t) => {
-  const { pair, a, b } = await newPair(t);
-  b.setMember('wheel', 'alice');
-  await move(pair);
-  t.strictSame(b.texts(), a.texts());
-});
-
 test('a deleted account stays deleted although the other host has changed it, but the active node can create it again', async (t) => {
   const { pair, a, b } = await newPair(t);
   await pair.follow(b);
