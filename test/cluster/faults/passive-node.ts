@@ -184,7 +184,9 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
     'faults in accounts, libraries, versions, interfaces and the shared directory are reported until repaired': [
       {
         what: 'the account of a daemon is deleted',
-        ...edited('/etc/passwd', "sed -i '/^bind:/d' /etc/passwd"),
+        make: "grep '^bind:' /etc/passwd >/root/bind-line; sed -i '/^bind:/d' /etc/passwd",
+        // A copy of the whole file would lack the account of the next fault, which would then count as deleted here.
+        undo: 'cat /root/bind-line >>/etc/passwd',
         reason: /^standby-accounts: named lacks the user bind/m,
       },
       {
