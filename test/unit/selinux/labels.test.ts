@@ -89,7 +89,7 @@ test('a file that cannot be relabelled is a warning, and a tree that cannot is a
   put({ 'shared/pgsql/': 'mnt_t', 'shared/pgsql.immutable': 'mnt_t' });
   const warnings: string[] = [];
   await relabel([at('shared/install')], (text) => warnings.push(text));
-  t.match(warnings, [/keep their SELinux labels: .*install\/file/]);
+  t.match(warnings, [/keep their SELinux labels: restorecon: Could not set/]);
   await t.rejects(
     relabel([at('shared/pgsql')], () => {}),
     /cannot set the SELinux label of .*pgsql/,

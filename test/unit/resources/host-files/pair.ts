@@ -181,7 +181,13 @@ export function hostPair(t: Test, files: Record<string, string> = {}) {
   mock('host/run-state', { bootId: () => `${current}-${boots[current]}` });
   mock('host/packages', { packagedDigests: async () => ({ ...packages[current] }) });
   mock('host/files/acl', { readAcls: async () => new Map() });
-  mock('host/programs/run', { runOk: async () => ({}) });
+  const { run } = require(`${lib}/host/programs/run`);
+  // The program that holds the lock of the account files would open this machine's.
+  const inPrivateRoot = (word: string) => (word === '/etc/.pwd.lock' ? root + word : word);
+  mock('host/programs/run', {
+    runOk: async () => ({}),
+    run: (program, args, options) => run(program, args.map(inPrivateRoot), options),
+  });
   mock('resources/shared-data/owner', { actionOwnerId: () => ({ node: current }) });
   mock('resources/host-files/packaging', { isInstallingPackages: () => pair.isInstallingPackages });
   for (const host of ['mn2', 'mn1']) {

@@ -13,16 +13,18 @@ const backend = `package xCAT::DHCP::Backend::Kea;
   1;`;
 
 /** Installs the hook on a host whose xCAT has no Kea yet. */
-async function install(t: Test, command: readonly string[]): Promise<void> {
+/** xcatha runs this script. Without one, it has been deleted. */
+async function install(t: Test, script?: string): Promise<void> {
   mkdirSync(`${library}/xCAT`, { recursive: true });
   t.teardown(() => rmSync(library, { recursive: true, force: true }));
-  setSelfCommand(command);
+  if (script) writeFileSync(`${library}/xcatha`, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  setSelfCommand([`${library}/xcatha`]);
   await installKeaHook();
 }
 
-/** What makedhcp is told when it checks a file, and sends reservations for IPv4 and IPv6. xcatha runs this script. */
-async function makedhcp(t: Test, script: string, shell = 'sh'): Promise<string[]> {
-  await install(t, [shell, '-c', script]);
+/** What makedhcp is told when it checks a file, and sends reservations for IPv4 and IPv6. */
+async function makedhcp(t: Test, script?: string): Promise<string[]> {
+  await install(t, script);
   writeFileSync(`${library}/xCAT/DHCP/Backend/Kea.pm`, backend);
   const program = `require xCAT::DHCP::Backend::Kea;
     my $kea = bless {}, 'xCAT::DHCP::Backend::Kea';
@@ -34,7 +36,7 @@ async function makedhcp(t: Test, script: string, shell = 'sh'): Promise<string[]
 const unchanged = ['output checked /new', 'output sent', 'output sent'];
 
 test('a file that needs no correction is checked, and its reservations are sent', async (t) => {
-  t.strictSame(await makedhcp(t, 'test "$*" = "new-kea-file /new"'), unchanged);
+  t.strictSame(await makedhcp(t, 'test "$*" = "internal new-kea-file /new"'), unchanged);
 });
 
 test("after a correction, Kea reads the file instead of getting makedhcp's own reservations", async (t) => {
@@ -47,11 +49,11 @@ test('a file that cannot be corrected is not installed', async (t) => {
 });
 
 test('makedhcp runs unchanged if xcatha has been deleted', async (t) => {
-  t.strictSame(await makedhcp(t, 'exit 1', '/no/such/xcatha'), unchanged);
+  t.strictSame(await makedhcp(t), unchanged);
 });
 
 test("a removal deletes the hook's directories, unless xCAT has files in them", async (t) => {
-  await install(t, ['true']);
+  await install(t);
   removeKeaHook();
   t.strictSame(readdirSync(`${library}/xCAT`), []);
   await makedhcp(t, 'true');

@@ -25,7 +25,8 @@ async function install(t: Test, code = 75): Promise<void> {
     `${library}/xCAT/Client.pm`,
     'package xCAT::Client;\nsub submit { print "ran ", __FILE__, ":", __LINE__ }\n1;\n',
   );
-  setSelfCommand(['sh', '-c', `echo "$*"; exit ${code}`]);
+  writeFileSync(`${library}/xcatha`, `#!/bin/sh\nshift; echo "$*"; exit ${code}\n`, { mode: 0o755 });
+  setSelfCommand([`${library}/xcatha`]);
   await installCommandGuard();
   t.teardown(() => {
     for (const path of [library, runStateDirectory()]) rmSync(path, { recursive: true, force: true });
