@@ -174,6 +174,8 @@ export const quietSeeds: readonly Seed[] = [
     on: 'active',
     make: 'id -u games > /root/games.uid; usermod -u 4711 games; install -d -o games /install/kept',
     undo: 'rmdir /install/kept; usermod -u "$(cat /root/games.uid)" games; rm /root/games.uid',
+    // The new id makes it an ordinary account, which has two ids.
+    also: ['nodes-users'],
   },
   {
     id: 'nodes-interfaces',
