@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { test } from 'tap';
 import { secondNetwork } from '../lab/network';
 import { waitFor } from '../lab/processes';
@@ -18,7 +19,8 @@ test('a required unit that the passive node lacks, and a dead link of corosync',
   await isHealthy();
 
   const install = async (node, path: string, text: string) => {
-    await node.run(['install', '-D', '--mode=644', '/dev/stdin', path], { input: text });
+    await node.run(['mkdir', '--parents', dirname(path)]);
+    await node.writeFile(path, text);
     await node.run(['systemctl', 'daemon-reload']);
   };
   const unit = ['/usr/lib/systemd/system/site-db.service', '[Service]\nExecStart=sleep infinity\n'] as const;
