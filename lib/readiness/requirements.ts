@@ -73,8 +73,8 @@ const needsShape = fields({
   serviceNodes: optional(listOf(fields({ name: textLine, ip: optional(matching(/^[\d.]+$/)) }))),
   /** The seconds by which the times that xCAT records are ahead of UTC. */
   utcOffset: optional(number),
-  /** Why the shared data lacks SELinux labels, if it does. */
-  labelFault: optional(oneOf(['disabled', 'storage', 'files'])),
+  /** Why the shared data lacks SELinux labels, if it does or may. */
+  labelFault: optional(oneOf(['disabled', 'storage', 'files', 'unknown'])),
 });
 
 /**
@@ -133,7 +133,7 @@ export async function publishRequirements(
     gateways: gateways && (await ifKnown(activeGateways(gateways, held, limit()))),
     paths: await ifKnown(cached('paths', async () => neededPaths(settings, cib), ofTables)),
     disks: await ifKnown(activeDisks(cib, limit())),
-    labelFault: await ifKnown(labelFault(settings, limit())),
+    labelFault: await labelFault(settings, limit()).catch(() => 'unknown' as const),
     owners,
   };
   await publishRecord(nodeAttributes.testNeeds, needs, deadline);

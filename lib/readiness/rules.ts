@@ -1,4 +1,4 @@
-import { ageText, type Finding, listText, problem, warning } from '../findings/finding';
+import { ageText, type Finding, listText, problem, unknown, warning } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import { isSamePort, portText } from '../host/network/sockets';
 import type { VirtualAddress } from '../host/network/virtual-address';
@@ -117,6 +117,10 @@ function labelFindings(facts: ReadinessFacts): Finding[] {
   if (labelFault === undefined) return [];
   if (labelFault === 'storage') return [storageWithoutLabelsFinding('the shared storage')];
   const { activeNode } = facts.exchanged;
+  if (labelFault === 'unknown') {
+    const check = { command: 'xcatha-setup check', host: activeNode };
+    return [unknown(`${activeNode} could not read the SELinux labels of the shared data`, remedy`see why: ${check}`)];
+  }
   const setUp = { command: 'xcatha-setup', host: activeNode };
   const evidence = 'SELinux would deny the services their files, because the shared data lacks labels';
   return labelFault === 'disabled'

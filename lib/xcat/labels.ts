@@ -40,7 +40,8 @@ export async function mislabelledPaths(
   // Each path is written at once, so that those of a search that runs out of time count too.
   const action = ['-printf', '%p\\0\\c', '-prune'];
   const find = (depth: string[]) => findCommand(trees, depth, [...withoutLabel, ...action]);
-  const { stdout } = await runner(search === 'all' ? find([]) : ['timeout', '3', ...find(['-maxdepth', '3'])]);
+  const { code, stdout } = await runner(search === 'all' ? find([]) : ['timeout', '3', ...find(['-maxdepth', '3'])]);
+  if (typeof code !== 'number') throw new Failure('command-failed', 'the search for missing SELinux labels was killed');
   const candidates = stdout.split('\0').slice(0, -1).slice(0, mostCandidates);
   return candidates.length > 0 ? mislabelledTops(candidates, runner) : [];
 }

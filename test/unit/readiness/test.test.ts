@@ -114,6 +114,7 @@ test('an enforcing node is not ready without its module, or while the shared dat
   t.match(await reasons('enforcing', 'files'), [/^selinux: .* the shared data lacks labels$/]);
   t.match(await reasons('enforcing at boot', 'disabled'), [/^selinux: .* mn2 has SELinux disabled$/]);
   t.match(await reasons('enforcing', 'storage'), [/^selinux: .* cannot hold SELinux labels/]);
+  t.match(await reasons('enforcing', 'unknown'), [/^selinux: mn2 could not read the SELinux labels/]);
   t.strictSame(await reasons('permissive', 'files', { hasModule: false }), [], 'a permissive one can take over');
 });
 

@@ -49,6 +49,9 @@ test('only a whole search finds a file deep in a tree, and a sample that runs ou
     program === 'timeout' ? { code: 124, stdout: `${deep}\0/cut o`, stderr: '' } : run(program, args);
   t.strictSame(await mislabelledPaths(trees, 'sample', timingOut), [deep]);
   t.strictSame(await mislabelledPaths(trees, 'tops', timingOut), []);
+  const killed = async ([program, ...args]) =>
+    args.includes('-printf') ? { code: undefined, stdout: '', stderr: '' } : run(program, args);
+  await t.rejects(mislabelledPaths(trees, 'all', killed), /search for missing SELinux labels was killed/);
 });
 
 test('a tree that the policy does not know keeps the labels that were set by hand', async (t) => {
